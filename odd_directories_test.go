@@ -64,8 +64,8 @@ func TestRefusedDirectories(t *testing.T) {
 			o := record.DefaultBuilderOptions()
 			o.LeaderEpoch = 1
 			b := record.NewBuilder(o)
-			b.Append(1, nil, stored.AppendFrame(nil, &stored.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 33}, 0), nil)
-			b.Append(1, nil, stored.AppendFrame(nil, &other, 4), nil)
+			b.Append(1, nil, stored.AppendFrameUnchecked(nil, &stored.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 33}, 0), nil)
+			b.Append(1, nil, stored.AppendFrameUnchecked(nil, &other, 4), nil)
 			putFile(s.t, s.mem, metadataLog, 0o644, b.Build())
 		}, samsa.ErrLargerCluster, "the brokers are 7", nil},
 		"static voters elsewhere": {static, func(s *spoiler) {

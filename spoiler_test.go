@@ -46,7 +46,7 @@ func (s *spoiler) records(list ...stored.Message) {
 	s.t.Helper()
 	var pairs [][]byte
 	for _, m := range list {
-		pairs = append(pairs, nil, stored.AppendFrame(nil, m, m.HighestVersion()))
+		pairs = append(pairs, nil, stored.AppendFrameUnchecked(nil, m, m.HighestVersion()))
 	}
 	s.batch(false, pairs...)
 }

@@ -15,7 +15,7 @@
 //   - REP-2: every change is in the journal, durably, before it is made, and is made such that making it again, or undoing it,
 //     is right however far it got. A repair that was interrupted can be continued or undone.
 //   - REP-3: a byte that is taken out of a file is durable elsewhere before.
-//   - REP-4: batches with a right checksum are kept.
+//   - REP-4: batches with a right checksum are kept; only those of Kafka's own topics lose records, which no Kafka can read.
 //   - REP-5: after Undo every file is as it was, byte for byte.
 //
 // # Concurrency

@@ -136,7 +136,7 @@ func (p *planner) finding(f verify.Finding) {
 		return
 	}
 	switch f.Rule {
-	case verify.OffsetGap, verify.MetaSnapshot, verify.QuorumState, verify.MetaProperties, verify.Unreadable, verify.PartitionMeta, verify.PartitionPlace:
+	case verify.OffsetGap, verify.OwnRecord, verify.MetaSnapshot, verify.QuorumState, verify.MetaProperties, verify.Unreadable, verify.PartitionMeta, verify.PartitionPlace:
 		p.plan.Findings = append(p.plan.Findings, f)
 	}
 }
@@ -223,7 +223,7 @@ func (p *planner) segment(s *verify.State, g *verify.SegmentState) {
 			return j.splice(path, "damage", ranges)
 		})
 	}
-	if g.BadIndex || g.BadTime || len(g.Damage) > 0 || len(g.Patches) > 0 {
+	if rewritten := p.ownRecords(s, path); rewritten || g.BadIndex || g.BadTime || len(g.Damage) > 0 || len(g.Patches) > 0 {
 		p.add("rebuild", strings.TrimSuffix(path, segment.LogSuffix)+".{index,timeindex}", -1, -1, "the indexes are made anew from the log; no records are touched", func(j *journal) error {
 			return j.indexes(s.List.Dir, g.Base)
 		})

@@ -23,6 +23,11 @@ func (p *planner) raft(s *verify.State) {
 		p.mended[path] = true
 		p.add("move", path, -1, -1, "a metadata snapshot that is wrong; a node reads another one, and the log from there", func(j *journal) error { return j.move(path, "wrong snapshot") })
 	}
+	for _, name := range s.List.Checkpoints {
+		if !slices.Contains(s.BadCheckpoints, name) {
+			p.ownRecords(s, filepath.Join(s.List.Dir, name))
+		}
+	}
 	if s.BadQuorum {
 		path := filepath.Join(s.List.Dir, logfile.QuorumStateFile)
 		p.mended[path] = true

@@ -39,6 +39,11 @@ func (j *journal) stage(name string, write func(vfs.File) error) error {
 
 // replace gives a file new content; what was there is saved.
 func (j *journal) replace(path, why string, content []byte) error {
+	return j.replaceBy(path, why, func(f vfs.File) error { _, err := f.WriteAt(content, 0); return err })
+}
+
+// replaceBy is replace for content that is too large for memory.
+func (j *journal) replaceBy(path, why string, write func(vfs.File) error) error {
 	rel, err := j.rel(path)
 	if err != nil {
 		return err
@@ -47,7 +52,7 @@ func (j *journal) replace(path, why string, content []byte) error {
 	if exists(j.fs, path) {
 		o.Saved = j.file(path, "saved")
 	}
-	if err := j.stage(o.Staged, func(f vfs.File) error { _, err := f.WriteAt(content, 0); return err }); err != nil {
+	if err := j.stage(o.Staged, write); err != nil {
 		return err
 	}
 	return j.do(o)

@@ -30,6 +30,7 @@ const (
 	BatchStructure  Rule = "batch-structure"
 	BatchOrder      Rule = "batch-order"
 	BatchEpoch      Rule = "batch-epoch"
+	OwnRecord       Rule = "own-record"
 	OffsetGap       Rule = "offset-gap"
 	LogTail         Rule = "log-tail"
 	IndexMissing    Rule = "index-missing"

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/inspect/internal/own"
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/epoch"
@@ -85,6 +86,8 @@ type State struct {
 	// BadCheckpoints are names of metadata snapshots that are wrong. BadQuorum: quorum-state is.
 	BadCheckpoints []string
 	BadQuorum      bool
+	// BadRecords are paths of segments and metadata snapshots with records that break the rule OwnRecord and can be taken out.
+	BadRecords []string
 	// Batches and Bytes count what is valid.
 	Batches, Bytes int64
 }
@@ -98,6 +101,7 @@ type checker struct {
 	list  *logfile.Partition
 	facts Facts
 	state *State
+	own   *own.Log // nil: the records are not looked into
 
 	replay    *producer.State
 	exact     bool // the replay knows every producer: it began at the beginning, and nothing is missing
@@ -129,6 +133,7 @@ func partition(ctx context.Context, o *Options, dir string, facts Facts, out fun
 		return nil, err
 	}
 	c := newChecker(ctx, o, list, facts, out)
+	c.own = own.At(dir)
 	c.smallFiles()
 	c.begin()
 	for i := range list.Segments {

@@ -216,6 +216,7 @@ func (w *walk) good(r *logfile.Reader, h *record.Header) {
 		c.compacted = true
 	}
 	c.first = false
+	c.ownRecords(w.path, r)
 	w.produced(r, h)
 	w.x.batch(w, r.Start(), h)
 	w.maxTs = max(w.maxTs, h.MaxTimestamp)

@@ -230,6 +230,7 @@ func (c *checker) metadataSnapshot(name string) {
 			return
 		}
 		next = int64(h.LastOffset()) + 1
+		c.ownRecords(path, r)
 		if n == 0 && !h.IsControl() {
 			bad(0, "the first batch is no header")
 			return

@@ -69,6 +69,7 @@ func edges() []edge {
 		{"inspect/explain", "storage/producer", "the replay that finds open transactions"},
 		{"inspect/explain", "storage/segment", "names of files, end markers"},
 		{"inspect/explain", "vfs", "files"},
+		{"inspect/repair", "inspect/internal/own", "batches without the records that cannot be read"},
 		{"inspect/repair", "inspect/logfile", "walking segments to make indexes anew"},
 		{"inspect/repair", "inspect/verify", "what is wrong"},
 		{"inspect/repair", "record", "batches"},
@@ -78,6 +79,7 @@ func edges() []edge {
 		{"inspect/repair", "storage/segment", "names of files, end markers"},
 		{"inspect/repair", "vfs", "files and the lock"},
 		{"inspect/verify", "inspect/logfile", "walking segments and indexes"},
+		{"inspect/verify", "inspect/internal/own", "records of Kafka's own topics that cannot be read"},
 		{"inspect/verify", "record", "batches"},
 		{"inspect/verify", "storage/checkpoint", "checkpoints and partition.metadata"},
 		{"inspect/verify", "storage/epoch", "leader epochs"},
@@ -86,6 +88,9 @@ func edges() []edge {
 		{"inspect/verify", "storage/segment", "names of files, end markers"},
 		{"inspect/verify", "vfs", "files"},
 
+		{"inspect/internal/own", "internal/stored", "the encodings of Kafka's own records"},
+		{"inspect/internal/own", "record", "batches"},
+		{"inspect/internal/own", "storage/logdir", "names of partition directories"},
 		{"inspect/internal/testdir", "internal/testarchive", "archives of directories that Apache Kafka wrote"},
 		{"inspect/internal/testdir", "vfs", "directories in memory"},
 		{"inspect/scrub", "inspect/logfile", "listing partitions"},
@@ -134,6 +139,7 @@ func edges() []edge {
 		{"internal/adopt/savepoint", "vfs", "files, their second names, locks"},
 
 		// host
+		{"internal/coord", "internal/stored", "the encoding of records"},
 		{"internal/coord", "record", "batches of coordinator records"},
 		{"internal/coord", "storage", "a shard reads and appends to one log"},
 		{"internal/coord", "storage/producer", "a producer's fault is told apart from the partition's"},

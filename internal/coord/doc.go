@@ -29,6 +29,8 @@
 //   - COORD-7: a shard of a later epoch starts to read only when the one before it has stopped writing.
 //   - COORD-8: keys are looked for among as many partitions as their topic had when it was seen first: among others what is
 //     kept of them would seem to be lost.
+//   - COORD-9: a panic of a machine costs its operation ErrBug. The machine is given up, since it may be half changed, and a
+//     new one reads the partition; operations that wait in the queue go to that one.
 //
 // # Concurrency
 //

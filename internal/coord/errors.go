@@ -20,6 +20,8 @@ var (
 	ErrNotAvailable = errors.New("the coordinator is not available")
 	// ErrTooLarge means that the records of the operation do not fit into one batch of the partition.
 	ErrTooLarge = errors.New("the operation's records do not fit into one batch")
+	// ErrBug means that the machine panicked (COORD-9).
+	ErrBug = errors.New("a bug in the coordinator")
 )
 
 // isProducerError reports whether an append was refused for what its producer is or does. Such errors go to the one

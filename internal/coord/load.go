@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
@@ -39,6 +40,10 @@ func (s *shard[M]) load() error {
 	}
 	s.parked.written = record.NoOffset
 	s.loads.add(time.Since(started))
+	if l.unreadable > 0 {
+		s.o.Logger.Warn("unreadable records of a coordinator partition are left out; Apache Kafka would refuse the partition until samsa repair has removed them",
+			"topic", s.o.Topic, "partition", s.partition, "records", l.unreadable, "first", l.firstUnreadable)
+	}
 	if l.records > 0 {
 		s.o.Logger.Info("a coordinator partition was read", "topic", s.o.Topic, "partition", s.partition, "epoch", s.epoch,
 			"records", l.records, "bytes", l.bytes, "took", time.Since(started))
@@ -52,6 +57,9 @@ type loading[M Machine] struct {
 	buf     []byte
 	records int
 	bytes   int64
+	// unreadable counts the records that were left out.
+	unreadable      int
+	firstUnreadable error
 }
 
 // read replays the batches of one read from offset at and returns where the next one starts; at itself when
@@ -126,7 +134,12 @@ func (l *loading[M]) record(h record.Header, r record.Record) error {
 	if h.IsTransactional() {
 		id = h.ProducerID
 	}
-	if err := l.shard.machine.Replay(Replayed{Offset: r.Offset, ProducerID: id, Key: r.Key, Value: r.Value}); err != nil {
+	switch err := l.shard.replay(Replayed{Offset: r.Offset, ProducerID: id, Key: r.Key, Value: r.Value}); {
+	case stored.IsUnreadable(err), errors.Is(err, ErrBug):
+		if l.unreadable++; l.unreadable == 1 {
+			l.firstUnreadable = fmt.Errorf("offset %d: %w", r.Offset, err)
+		}
+	case err != nil:
 		return fmt.Errorf("record %d: %w", r.Offset, err)
 	}
 	return nil

@@ -37,17 +37,30 @@ func (r *Runtime[M]) Locate(ctx context.Context, key string) (int32, error) {
 	return p, nil
 }
 
-// create makes the topic if it is missing, once for all who ask at the same time.
+// create makes the topic if it is missing, once for all who ask at the same time. A new topic is in the metadata a moment
+// before it has shards, whoever made it: Create is what waits for them.
 func (r *Runtime[M]) create() error {
-	if _, ok := r.o.Find(); ok || r.o.Create == nil {
+	if r.o.Create == nil || r.hosted() {
 		return nil
 	}
 	r.creating.Lock()
 	defer r.creating.Unlock()
-	if _, ok := r.o.Find(); ok {
+	if r.hosted() {
 		return nil
 	}
-	return r.o.Create()
+	err := r.o.Create()
+	if t, ok := r.o.Find(); ok {
+		r.told.Store(&t)
+		return nil
+	}
+	return err
+}
+
+// hosted reports whether the topic exists and this node has been told of its partitions.
+func (r *Runtime[M]) hosted() bool {
+	t, ok := r.o.Find()
+	told := r.told.Load()
+	return ok && told != nil && told.ID == t.ID
 }
 
 // PartitionOf returns the partition that a key belongs to (COORD-8).

@@ -104,3 +104,16 @@ func TestLocateWaitsForLoading(t *testing.T) {
 		r.Close()
 	})
 }
+
+// A topic that somebody else is making is in the metadata before it has shards: whoever asks then waits for them too.
+func TestLocateWaitsForTheShardsOfANewTopic(t *testing.T) {
+	p := newPartition(t, nil)
+	var r *Runtime[*counter]
+	r = newRuntime(t, Options[*counter]{
+		Find:   func() (Topic, bool) { return Topic{record.UUID{1}, 1}, true },
+		Create: func() error { r.Elected(0, p); return nil },
+	})
+	if _, err := r.Locate(context.Background(), "g"); err != nil || len(r.Partitions()) != 1 {
+		t.Errorf("%v, with shards for %v", err, r.Partitions())
+	}
+}

@@ -18,8 +18,8 @@ type Partition interface {
 
 // Machine is the state of one shard. All methods are called from the shard's goroutine (COORD-1).
 type Machine interface {
-	// Replay applies one record that stands in the log. An error means that the partition cannot be
-	// understood: the shard is not served. Key and Value are lent until it returns.
+	// Replay applies one record that stands in the log. A record that no Kafka can read (stored.IsUnreadable) is left
+	// out; any other error means that the partition cannot be understood: the shard is not served. Key and Value are lent until it returns.
 	Replay(r Replayed) error
 	// ReplayMarker applies the end of a transaction of a producer.
 	ReplayMarker(id record.ProducerID, commit bool)
@@ -35,13 +35,6 @@ type Replayed struct {
 	// ProducerID is that of the transaction the record belongs to; -1 outside of transactions.
 	ProducerID record.ProducerID
 	Key        []byte
-	// Value is nil for a tombstone.
-	Value []byte
-}
-
-// Record is a record to be written.
-type Record struct {
-	Key []byte
 	// Value is nil for a tombstone.
 	Value []byte
 }
@@ -63,6 +56,9 @@ type Result struct {
 	// Done is called with nil when the records are committed, else with the reason why they are not (COORD-4).
 	// It may leave more to be done. nil when nobody wants to know.
 	Done func(error) Result
+
+	// fail is the Fail of the operation that this comes from.
+	fail func(error)
 }
 
 // Txn is the transaction that records belong to.
@@ -86,6 +82,7 @@ type Op[M Machine] struct {
 	// Run looks at the machine, changes it, and says what is to be written.
 	Run func(m M) Result
 	// Fail is called instead of Run when the shard goes away before it comes to the operation. It must not wait.
+	// It is also called, with ErrBug, when Run or a Done panics; those may have answered already.
 	Fail func(error)
 	// Shares says that the operation neither looks at nor overwrites what operations before it have written and
 	// not yet applied, so that all may stand in one batch (COORD-5).

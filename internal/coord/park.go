@@ -76,11 +76,11 @@ func (s *shard[M]) overdue() Result {
 	return Result{}
 }
 
-// fail completes everything that waits with err. What the completions leave to be done is not done: the shard
+// failParked completes everything that waits with err. What the completions leave to be done is not done: the machine
 // is going away.
-func (p *parking) fail(err error) {
-	for _, w := range p.waiting {
-		w.result.Done(err)
+func (s *shard[M]) failParked(err error) {
+	for _, w := range s.parked.waiting {
+		s.try(w.result.fail, func() Result { return w.result.Done(err) })
 	}
-	p.waiting = nil
+	s.parked.waiting = nil
 }

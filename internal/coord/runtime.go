@@ -30,8 +30,9 @@ type Options[M Machine] struct {
 	// New makes the empty machine of a shard that is about to be read. epoch is the coordinator epoch: the leader
 	// epoch of the shard's partition.
 	New func(partition int32, epoch record.LeaderEpoch, timers *Timers) M
-	// Codec is how the batches are compressed.
-	Codec func() record.Codec
+	// Codec is how the batches are compressed; CodecSetting names the setting for it in log lines, if there is one.
+	Codec        func() record.Codec
+	CodecSetting string
 	// BaseSequence is that of the batches: Kafka's group coordinator writes 0, its transaction coordinator -1.
 	BaseSequence record.Sequence
 	// CommitTimeout bounds how long completions wait for the high watermark; default DefaultCommitTimeout.
@@ -54,8 +55,10 @@ type Runtime[M Machine] struct {
 	// known is the topic as it was seen first (COORD-8).
 	known    atomic.Pointer[Topic]
 	creating sync.Mutex
-	loads    loads
-	mu       struct {
+	// told is the topic whose partitions this node has been told of.
+	told  atomic.Pointer[Topic]
+	loads loads
+	mu    struct {
 		sync.RWMutex
 		shards map[int32]*shard[M]
 		// last is the newest shard of a partition, gone ones included, until it has ended (COORD-7).

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"sync"
 
 	"github.com/samsalog/samsa/record"
@@ -35,6 +36,7 @@ type shard[M Machine] struct {
 	timers  *Timers
 	batch   batch
 	parked  parking
+	bugs    bugs
 }
 
 func newShard[M Machine](o *Options[M], loads *loads, partition int32, p Partition, epoch record.LeaderEpoch, before *shard[M]) *shard[M] {
@@ -101,22 +103,55 @@ func (s *shard[M]) take() []Op[M] {
 	return q
 }
 
+// putBack returns operations that were taken to the front of the queue.
+func (s *shard[M]) putBack(ops []Op[M]) {
+	s.mu.Lock()
+	s.mu.queue = append(ops, s.mu.queue...)
+	s.mu.Unlock()
+	s.wakeUp()
+}
+
 func (s *shard[M]) run() {
 	defer close(s.ended)
 	if s.before != nil {
 		<-s.before.ended
 		s.before = nil
 	}
-	if err := s.load(); err != nil {
-		s.fail(err)
-		return
-	}
-	s.step(s.machine.Loaded())
-	s.flush()
-	s.serve()
+	begun := s.begin()
 	close(s.settled)
-	s.work()
-	s.unload()
+	for begun {
+		s.work()
+		s.unload()
+		begun = s.renew() && s.begin()
+	}
+	s.refuse(s.take())
+}
+
+// begin reads the partition into the machine and lets operations in; false if it cannot.
+func (s *shard[M]) begin() bool {
+	var err error
+	bug := s.contain(func() {
+		if err = s.load(); err == nil {
+			s.bugs.spoilt = false // reading again would leave the same records out
+			s.step(s.machine.Loaded())
+			s.flush()
+		}
+	})
+	if err = cmp.Or(bug, err); err != nil {
+		s.fail(err)
+		return false
+	}
+	s.serve()
+	return true
+}
+
+func (s *shard[M]) stopped() bool {
+	select {
+	case <-s.stop:
+		return true
+	default:
+		return false
+	}
 }
 
 // fail leaves the shard in place, so that requests are refused with NOT_COORDINATOR until the next election.
@@ -129,14 +164,12 @@ func (s *shard[M]) fail(err error) {
 	s.mu.Lock()
 	s.mu.refuse = ErrNotCoordinator
 	s.mu.Unlock()
-	s.refuse(s.take())
 	s.timers.stopAll()
-	close(s.settled)
 }
 
-// work serves until the shard is closed.
+// work serves until the shard is closed or its machine has panicked.
 func (s *shard[M]) work() {
-	for {
+	for !s.bugs.spoilt {
 		select {
 		case <-s.stop:
 			return
@@ -153,30 +186,27 @@ func (s *shard[M]) work() {
 // operate runs operations; those that share are written together, the others see everything before them applied.
 func (s *shard[M]) operate(ops []Op[M]) {
 	for i, op := range ops {
-		select {
-		case <-s.stop:
-			s.refuse(ops[i:])
-			return
-		default:
-		}
 		if !op.Shares {
 			s.flush()
 		}
-		s.step(op.Run(s.machine))
+		if s.stopped() || s.bugs.spoilt {
+			s.putBack(ops[i:])
+			break
+		}
+		s.step(s.try(op.Fail, func() Result { return op.Run(s.machine) }))
 	}
 	s.flush()
 }
 
 // expire runs the timers that are due.
 func (s *shard[M]) expire() {
-	for t := s.timers.next(); t != nil; t = s.timers.next() {
-		s.step(t.run())
+	for t := s.timers.next(); t != nil && !s.bugs.spoilt; t = s.timers.next() {
+		s.step(s.try(nil, t.run))
 		s.flush()
 	}
 }
 
 func (s *shard[M]) refuse(ops []Op[M]) {
-	s.flush()
 	for _, op := range ops {
 		if op.Fail != nil {
 			op.Fail(ErrNotCoordinator)
@@ -184,10 +214,9 @@ func (s *shard[M]) refuse(ops []Op[M]) {
 	}
 }
 
-// unload answers everybody who still waits.
+// unload answers everybody who still waits for the machine.
 func (s *shard[M]) unload() {
-	s.refuse(s.take())
-	s.parked.fail(ErrNotCoordinator)
+	s.failParked(ErrNotCoordinator)
 	s.timers.stopAll()
-	s.machine.Unloaded()
+	_ = s.contain(s.machine.Unloaded) // it is logged, and the machine goes anyway
 }

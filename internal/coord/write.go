@@ -1,7 +1,9 @@
 package coord
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
@@ -29,6 +31,10 @@ func sizeOf(records []Record) int {
 
 // step takes a Result: its records wait for flush, together with those of the Results before it.
 func (s *shard[M]) step(r Result) {
+	if err := encodingError(r.Records); err != nil {
+		s.finish(r, err)
+		return
+	}
 	if r.Marker != nil || r.Txn != nil && len(r.Records) > 0 {
 		s.alone(r)
 		return
@@ -77,7 +83,7 @@ func (s *shard[M]) divide(r Result, limit int) {
 			size += sizeOf(rest[n : n+1])
 			n++
 		}
-		part := Result{Records: rest[:n], Applied: r.Applied}
+		part := Result{Records: rest[:n], Applied: r.Applied, fail: r.fail}
 		part.Done = func(err error) Result {
 			if failed == nil {
 				failed = err
@@ -136,17 +142,48 @@ func (s *shard[M]) append(b batch) (record.Offset, error) {
 		return 0, err // the producer's fault, not the partition's
 	}
 	if err != nil {
-		s.o.Logger.Error("a coordinator cannot write its partition", "topic", s.o.Topic, "partition", s.partition, "records", b.records, "err", err)
-		return 0, appendError(err, s.o.AppendError)
+		return 0, s.appendFailed(b, err)
 	}
 	s.parked.written = info.LastOffset
 	return info.FirstOffset, nil
 }
 
+// appendFailed logs why a batch was not written, and returns what that means to its operations.
+func (s *shard[M]) appendFailed(b batch, cause error) error {
+	attrs := []any{"topic", s.o.Topic, "partition", s.partition, "records", b.records, "err", cause}
+	err := appendError(cause, s.o.AppendError)
+	if errors.Is(err, ErrTooLarge) {
+		hint := "raise max.message.bytes of " + s.o.Topic
+		if s.o.CodecSetting != "" && s.o.Codec() == record.None {
+			hint += ", or compress its records with " + s.o.CodecSetting + "=4"
+		}
+		attrs = append(attrs, "hint", hint)
+	}
+	s.o.Logger.Error("a coordinator cannot write its partition", attrs...)
+	return err
+}
+
+// mostCompressed is how many times the limit of a batch a record may have to be compressed unasked.
+const mostCompressed = 32
+
+// codec is how a batch is compressed: as it is set, or with zstd if one record alone would not fit otherwise. All members
+// of a classic group stand in one record, mostly with the same subscription; refused, the group would never settle.
+func (s *shard[M]) codec(b batch) record.Codec {
+	codec, limit := s.o.Codec(), s.limit()
+	if codec != record.None || b.bytes <= limit || b.bytes/mostCompressed > limit {
+		return codec
+	}
+	if slices.ContainsFunc(b.results[0].Records, func(r Record) bool { return sizeOf([]Record{r}) > limit }) {
+		return record.Zstd
+	}
+	return codec
+}
+
 // build makes a batch of records, of the coordinator itself or of a producer's transaction.
 func (s *shard[M]) build(b batch, nowMs int64, txn *Txn) record.Batch {
 	o := record.DefaultBuilderOptions()
-	o.Codec = s.o.Codec()
+	o.Codec = s.codec(b)
+	o.Level = o.Codec.DefaultLevel()
 	o.BaseSequence = s.o.BaseSequence
 	o.LeaderEpoch = s.epoch
 	o.TimestampType = record.CreateTime
@@ -167,7 +204,7 @@ func (s *shard[M]) apply(b batch, first record.Offset) {
 	at := first
 	for _, r := range b.results {
 		if r.Marker != nil {
-			s.machine.ReplayMarker(r.Marker.ProducerID, r.Marker.Commit)
+			_ = s.contain(func() { s.machine.ReplayMarker(r.Marker.ProducerID, r.Marker.Commit) }) // the next machine reads it
 			continue
 		}
 		id := record.NoProducerID
@@ -176,7 +213,7 @@ func (s *shard[M]) apply(b batch, first record.Offset) {
 		}
 		for _, x := range r.Records {
 			if !r.Applied {
-				err := s.machine.Replay(Replayed{Offset: at, ProducerID: id, Key: x.Key, Value: x.Value})
+				err := s.replay(Replayed{Offset: at, ProducerID: id, Key: x.Key, Value: x.Value})
 				if err != nil { // a machine that does not understand what it wrote itself
 					s.o.Logger.Error("a coordinator cannot apply its own record", "topic", s.o.Topic, "partition", s.partition, "offset", at, "err", err)
 				}
@@ -191,7 +228,7 @@ func (s *shard[M]) finish(r Result, err error) {
 	if r.Done == nil {
 		return
 	}
-	s.step(r.Done(err))
+	s.step(s.try(r.fail, func() Result { return r.Done(err) }))
 }
 
 // committed reports whether a record at offset is below the high watermark.

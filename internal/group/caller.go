@@ -84,3 +84,9 @@ func (a *answer[T]) replace(v T) {
 	}
 	a.give(v)
 }
+
+// fail answers with v at once, unless a response has gone out.
+func (a *answer[T]) fail(v T) {
+	a.replace(v)
+	a.release()
+}

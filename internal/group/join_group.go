@@ -57,7 +57,7 @@ func (s *Service) joinGroup(ctx context.Context, c Caller, req *kmsg.JoinGroupRe
 	j := newJoining(c, req)
 	err := s.submit(j.group, coord.Op[*machine]{
 		Run:  func(m *machine) coord.Result { return m.join(j) },
-		Fail: func(err error) { j.answer.give(joinFailed("", code(err))) },
+		Fail: func(err error) { j.answer.fail(joinFailed("", code(err))) },
 	})
 	if err != nil {
 		return joinFailed("", code(err))

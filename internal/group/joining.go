@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/stored"
 )
 
 // join takes a JoinGroup request (GroupMetadataManager.classicGroupJoin). Whatever it answers, a group that did
@@ -106,6 +107,10 @@ func (m *machine) joinUnknown(g *classicGroup, j *joining) coord.Result {
 	id, err := m.newMemberID(prefix)
 	if err != nil {
 		m.env.logger.Error("no random bytes for a member id", "err", err)
+		j.answer.give(joinFailed("", kerr.UnknownServerError.Code))
+		return coord.None()
+	}
+	if len(id) > stored.MaxStringBytes { // with such a member, the record of the whole group could not be written
 		j.answer.give(joinFailed("", kerr.UnknownServerError.Code))
 		return coord.None()
 	}

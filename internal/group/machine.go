@@ -66,7 +66,7 @@ func newMachine(e *env, timers *coord.Timers) *machine {
 func (m *machine) nowMs() int64 { return m.env.now().UnixMilli() }
 
 // Replay applies one record. Record types that are not known are left alone; a value that cannot be read is an
-// error, as in Kafka: to go on without it would lose offsets.
+// error, see coord.Machine.
 func (m *machine) Replay(r coord.Replayed) error {
 	recordType, group, ok := keyOf(r.Key)
 	if !ok {
@@ -139,6 +139,10 @@ func (m *machine) simpleGroup(id string) {
 }
 
 func (m *machine) replayGroup(id string, r coord.Replayed) error {
+	v, err := decodeValue[*stored.GroupMetadataValue](r.Value, typeGroup)
+	if err != nil && r.Value != nil {
+		return err // the group stays as the record before left it
+	}
 	if old := m.groups[id]; old != nil {
 		m.remove(old)
 	}
@@ -148,10 +152,6 @@ func (m *machine) replayGroup(id string, r coord.Replayed) error {
 	m.dropConsumer(m.consumers[id])
 	m.dropStreams(m.streams[id])
 	m.dropShare(m.shares[id])
-	v, err := decodeValue[*stored.GroupMetadataValue](r.Value, typeGroup)
-	if err != nil {
-		return err
-	}
 	g := newClassicGroup(id, v.CurrentStateTimestamp)
 	g.generation, g.protocolType, g.protocol = v.Generation, v.ProtocolType, v.Protocol
 	for i := range v.Members {

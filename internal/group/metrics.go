@@ -98,12 +98,12 @@ func (s *Service) States() map[string]map[string]int64 {
 		err := s.runtime.Submit(p, coord.Op[*machine]{
 			Shares: true,
 			Run: func(m *machine) coord.Result {
-				defer asked.Done()
 				counted.Lock()
 				defer counted.Unlock()
 				if !counted.over {
 					m.countStates(out)
 				}
+				asked.Done()
 				return coord.None()
 			},
 			Fail: func(error) { asked.Done() },

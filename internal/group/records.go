@@ -18,8 +18,8 @@ const (
 const offsetValueWithExpiry = 1
 
 // offsetKey is the key of a committed offset.
-func offsetKey(group, topic string, partition int32) []byte {
-	return stored.AppendKey(nil, &stored.OffsetCommitKey{Group: group, Topic: topic, Partition: partition})
+func offsetKey(group, topic string, partition int32) stored.Message {
+	return &stored.OffsetCommitKey{Group: group, Topic: topic, Partition: partition}
 }
 
 // offsetRecord is the record of a committed offset, for the Kafka of a metadata.version.
@@ -31,17 +31,17 @@ func offsetRecord(group, topic string, partition int32, c committed, metadataVer
 	if c.expireMs >= 0 {
 		version = offsetValueWithExpiry
 	}
-	return coord.Record{Key: offsetKey(group, topic, partition), Value: stored.AppendValue(nil, &v, version)}
+	return coord.NewRecord(offsetKey(group, topic, partition), &v, version)
 }
 
 // offsetTombstone removes a committed offset.
 func offsetTombstone(group, topic string, partition int32) coord.Record {
-	return coord.Record{Key: offsetKey(group, topic, partition)}
+	return coord.Tombstone(offsetKey(group, topic, partition))
 }
 
 // groupKey is the key of a classic group.
-func groupKey(group string) []byte {
-	return stored.AppendKey(nil, &stored.GroupMetadataKey{Group: group})
+func groupKey(group string) stored.Message {
+	return &stored.GroupMetadataKey{Group: group}
 }
 
 // groupRecord is the record of a classic group with its members and the given assignment.
@@ -60,7 +60,7 @@ func groupRecord(g *classicGroup, assignment map[string][]byte) coord.Record {
 		x.Assignment = assignment[m.id]
 		v.Members = append(v.Members, x)
 	}
-	return coord.Record{Key: groupKey(g.id), Value: groupValue(&v)}
+	return classicRecord(g.id, &v)
 }
 
 // newGroupRecord is the record of a group that exists but has had no generation yet.
@@ -68,17 +68,17 @@ func newGroupRecord(g *classicGroup) coord.Record {
 	v := stored.NewGroupMetadataValue()
 	v.Protocol, v.Leader = nil, nil
 	v.CurrentStateTimestamp = g.stateSinceMs
-	return coord.Record{Key: groupKey(g.id), Value: groupValue(&v)}
+	return classicRecord(g.id, &v)
 }
 
-// groupValue has the same version at every metadata.version.
-func groupValue(v *stored.GroupMetadataValue) []byte {
+// classicRecord has the same version at every metadata.version.
+func classicRecord(group string, v *stored.GroupMetadataValue) coord.Record {
 	version, _ := stored.WrittenVersion(v, 0)
-	return stored.AppendValue(nil, v, version)
+	return coord.NewRecord(groupKey(group), v, version)
 }
 
 // groupTombstone removes a classic group.
-func groupTombstone(group string) coord.Record { return coord.Record{Key: groupKey(group)} }
+func groupTombstone(group string) coord.Record { return coord.Tombstone(groupKey(group)) }
 
 // keyOf splits a key into its record type and its first field, which is the group id in all types.
 func keyOf(key []byte) (recordType int16, group string, ok bool) {

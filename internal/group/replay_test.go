@@ -193,10 +193,10 @@ func TestGroupsOfOtherKinds(t *testing.T) {
 	}
 
 	// A member of it comes back into the log: the id is not given away any more.
-	member := stored.AppendKey(nil, &stored.ConsumerGroupMemberMetadataKey{GroupID: "new-group", MemberID: "m"})
+	member := encoded(stored.AppendKey(nil, &stored.ConsumerGroupMemberMetadataKey{GroupID: "new-group", MemberID: "m"}))
 	v := stored.NewConsumerGroupMemberMetadataValue()
 	h.on("new-group", func(m *machine) {
-		if err := m.Replay(coord.Replayed{Offset: 100, ProducerID: -1, Key: member, Value: stored.AppendValue(nil, &v, 0)}); err != nil {
+		if err := m.Replay(coord.Replayed{Offset: 100, ProducerID: -1, Key: member, Value: encoded(stored.AppendValue(nil, &v, 0))}); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -243,7 +243,7 @@ func TestReplayInAnyOrder(t *testing.T) {
 	offset := committed{offset: 5, leaderEpoch: -1, expireMs: -1}
 	records := []coord.Record{
 		offsetRecord("g", "topic", 0, offset, 0),
-		{Key: stored.AppendKey(nil, &stored.ConsumerGroupMetadataKey{GroupID: "g"}), Value: stored.AppendValue(nil, &epoch, 0)},
+		{Key: encoded(stored.AppendKey(nil, &stored.ConsumerGroupMetadataKey{GroupID: "g"})), Value: encoded(stored.AppendValue(nil, &epoch, 0))},
 	}
 	for _, order := range [][]int{{0, 1}, {1, 0}} {
 		m := newTestMachine()
@@ -263,7 +263,7 @@ func TestReplayInAnyOrder(t *testing.T) {
 
 func TestReplayOddRecords(t *testing.T) {
 	unknown := []byte{0, 99, 0, 1, 'g'}
-	future := stored.AppendKey(nil, &stored.GroupMetadataKey{Group: "g"})
+	future := encoded(stored.AppendKey(nil, &stored.GroupMetadataKey{Group: "g"}))
 	for _, c := range []struct {
 		name       string
 		key, value []byte
@@ -295,12 +295,12 @@ func TestReplayOldVersions(t *testing.T) {
 	for version := range int16(5) {
 		v := stored.NewOffsetCommitValue()
 		v.Offset, v.Metadata, v.CommitTimestamp, v.ExpireTimestamp, v.LeaderEpoch, v.TopicID = 7, "m", 100, 200, 3, record.UUID{1}
-		key := offsetKey("g", "topic", 1)
+		key := offsetTombstone("g", "topic", 1).Key
 		if version == 0 {
 			key[1] = typeOffsetV0
 		}
 		m := newTestMachine()
-		if err := m.Replay(coord.Replayed{Offset: 5, ProducerID: -1, Key: key, Value: stored.AppendValue(nil, &v, version)}); err != nil {
+		if err := m.Replay(coord.Replayed{Offset: 5, ProducerID: -1, Key: key, Value: encoded(stored.AppendValue(nil, &v, version))}); err != nil {
 			t.Fatal(err)
 		}
 		want := committed{recordOffset: 5, offset: 7, leaderEpoch: -1, metadata: "m", commitMs: 100, expireMs: -1}
@@ -323,7 +323,7 @@ func TestReplayOldVersions(t *testing.T) {
 		x.MemberID, x.GroupInstanceID, x.SessionTimeout, x.RebalanceTimeout = "m1", kmsg.StringPtr("i"), 10, 20
 		x.Subscription, x.Assignment = subscription("topic"), []byte("all")
 		g.Members = []stored.GroupMetadataValueMemberMetadata{x}
-		if err := m.Replay(coord.Replayed{Offset: 6, ProducerID: -1, Key: groupKey("g"), Value: stored.AppendValue(nil, &g, version)}); err != nil {
+		if err := m.Replay(coord.Replayed{Offset: 6, ProducerID: -1, Key: groupTombstone("g").Key, Value: encoded(stored.AppendValue(nil, &g, version))}); err != nil {
 			t.Fatal(err)
 		}
 		got := m.groups["g"]
@@ -379,7 +379,7 @@ func FuzzReplay(f *testing.F) {
 		}
 		eachRecord(b, func(r record.Record) { f.Add(r.Key, r.Value, r.Value == nil, int64(-1), true) })
 	}
-	f.Add(offsetKey("g", "t", 0), offsetRecord("g", "t", 0, committed{}, 0).Value, false, int64(7), false)
+	f.Add(offsetTombstone("g", "t", 0).Key, offsetRecord("g", "t", 0, committed{}, 0).Value, false, int64(7), false)
 	f.Fuzz(func(t *testing.T, key, value []byte, tombstone bool, producer int64, commit bool) {
 		if tombstone {
 			value = nil
@@ -419,4 +419,11 @@ func FuzzReplay(f *testing.F) {
 		m.expire()
 		m.Unloaded()
 	})
+}
+
+func encoded(b []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return b
 }

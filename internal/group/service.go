@@ -109,6 +109,7 @@ func NewService(o Options) *Service {
 		Create:          o.CreateOffsetsTopic,
 		New:             func(_ int32, _ record.LeaderEpoch, t *coord.Timers) *machine { return newMachine(s.env, t) },
 		Codec:           func() record.Codec { return o.Config().Codec },
+		CodecSetting:    "offsets.topic.compression.codec",
 		CommitTimeout:   o.CommitTimeout,
 		LoadBufferBytes: o.LoadBufferBytes,
 		AppendError:     o.AppendError,
@@ -191,7 +192,7 @@ func askPartition[T any](s *Service, partition int32, shares bool, run func(m *m
 	a := newAnswer[T]()
 	err := s.runtime.Submit(partition, coord.Op[*machine]{
 		Run:    func(m *machine) coord.Result { return run(m, a) },
-		Fail:   func(err error) { a.give(failed(code(err))) },
+		Fail:   func(err error) { a.fail(failed(code(err))) },
 		Shares: shares,
 	})
 	if err != nil {

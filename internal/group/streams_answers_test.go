@@ -205,7 +205,7 @@ func streamsRecord(key, value []byte) (k, v string, ok bool) {
 	if x, _, err := stored.DecodeValue(value, recordType, stored.NewGroupValue); err == nil {
 		if m, is := x.(*stored.StreamsGroupTargetAssignmentMetadataValue); is && m.AssignmentTimestamp != 0 {
 			m.AssignmentTimestamp = 1
-			value = stored.AppendValue(nil, m, 0)
+			value = encoded(stored.AppendValue(nil, m, 0))
 		}
 	}
 	return hex.EncodeToString(key), hex.EncodeToString(value), true

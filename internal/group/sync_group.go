@@ -34,7 +34,7 @@ func (s *Service) syncGroup(ctx context.Context, c Caller, req *kmsg.SyncGroupRe
 	y := newSyncing(req)
 	err := s.submit(y.group, coord.Op[*machine]{
 		Run:  func(m *machine) coord.Result { return m.sync(y) },
-		Fail: func(err error) { y.answer.give(syncFailed(code(err))) },
+		Fail: func(err error) { y.answer.fail(syncFailed(code(err))) },
 	})
 	if err != nil {
 		return syncFailed(code(err))

@@ -43,7 +43,10 @@ func dataBatch(base record.Offset, epoch record.LeaderEpoch, nowMs int64, metada
 		if !known {
 			return nil, nil, invalid(m, "metadata.version %d has no such record", metadataVersion)
 		}
-		value := stored.AppendFrame(nil, m, version)
+		value, err := stored.AppendFrame(nil, m, version)
+		if err != nil {
+			return nil, nil, err
+		}
 		b.Append(nowMs, nil, value, nil)
 		if b.Size() > maxBatchBytes {
 			return nil, nil, fmt.Errorf("%w: %d records take more than %d bytes", ErrTooLarge, len(records), maxBatchBytes)

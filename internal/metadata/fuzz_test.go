@@ -12,7 +12,7 @@ import (
 func FuzzReplay(f *testing.F) {
 	var seed []byte
 	for _, m := range append(everyKind(), begin(), new(stored.EndTransactionRecord), &stored.ClearElrRecord{}) {
-		value := stored.AppendFrame(nil, m, versionOf(m))
+		value := stored.AppendFrameUnchecked(nil, m, versionOf(m))
 		seed = append(binary.BigEndian.AppendUint16(seed, uint16(len(value))), value...)
 	}
 	f.Add(seed)
@@ -37,7 +37,7 @@ func FuzzReplay(f *testing.F) {
 		r.fold.touched.between(emptyImage("fuzz"), image)
 		again := newFold(emptyImage("fuzz"))
 		for m := range image.records() {
-			back, _, err := stored.DecodeFrame(stored.AppendFrame(nil, m, m.HighestVersion()))
+			back, _, err := stored.DecodeFrame(stored.AppendFrameUnchecked(nil, m, m.HighestVersion()))
 			if err != nil {
 				t.Fatal(err)
 			}

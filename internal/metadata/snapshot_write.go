@@ -108,7 +108,7 @@ func (w *snapshotWriter) data(s *snapshot) error {
 		if !known {
 			continue // of a higher metadata.version, before somebody went down from it
 		}
-		value := stored.AppendFrame(nil, m, version)
+		value := stored.AppendFrameUnchecked(nil, m, version)
 		lot, lotBytes = append(lot, value), lotBytes+len(value)+maxRecordOverhead
 		if len(lot) == recordsPerLot {
 			if err := put(); err != nil {

@@ -20,7 +20,7 @@ func same(a, b *Image) error {
 	}
 	x, y := slices.Collect(a.records()), slices.Collect(b.records())
 	for i := range min(len(x), len(y)) {
-		if p, q := stored.AppendFrame(nil, x[i], x[i].HighestVersion()), stored.AppendFrame(nil, y[i], y[i].HighestVersion()); !slices.Equal(p, q) {
+		if p, q := stored.AppendFrameUnchecked(nil, x[i], x[i].HighestVersion()), stored.AppendFrameUnchecked(nil, y[i], y[i].HighestVersion()); !slices.Equal(p, q) {
 			return fmt.Errorf("record %d: %s %s, and %s %s", i, x[i].RecordName(), x[i].AppendJSON(nil, x[i].HighestVersion()), y[i].RecordName(), y[i].AppendJSON(nil, y[i].HighestVersion()))
 		}
 	}

@@ -72,7 +72,7 @@ func (a *alarm) run(ctx context.Context) {
 		now := time.Now()
 		p, wait := a.next(now)
 		if p != nil {
-			p.expire(now)
+			p.alone(func() { p.expire(now) })
 			continue
 		}
 		clock.Stop()

@@ -34,7 +34,7 @@ func (p *partition) deliverLocked(letters []window.Letter) {
 		p.mu.stop = stop
 		p.m.running.Go(func() {
 			defer stop()
-			p.deliver(ctx)
+			p.alone(func() { p.deliver(ctx) })
 		})
 	}
 }
@@ -49,13 +49,18 @@ func (p *partition) deliver(ctx context.Context) {
 		if p.m.o.DeadLetters.Deliver(ctx, p.key.Group, p.leader, letters) != nil {
 			continue // broken off: what is persisted has them delivered by whoever comes next
 		}
-		p.mu.Lock()
-		if p.mu.phase == active {
-			if c := p.mu.window.Archive(letters); c != nil {
-				p.persistLocked(c, false)
-			}
-		}
-		p.mu.Unlock()
+		p.archive(letters)
+	}
+}
+
+func (p *partition) archive(letters []window.Letter) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.mu.phase != active {
+		return
+	}
+	if c := p.mu.window.Archive(letters); c != nil {
+		p.persistLocked(c, false)
 	}
 }
 

@@ -106,7 +106,7 @@ func (m *Manager) partition(k Key, leader *replica.Partition) (*partition, error
 	}
 	p := &partition{m: m, key: k, leader: leader, leaderEpoch: epoch, position: -1}
 	m.mu.partitions[k] = p
-	m.running.Go(p.load)
+	m.running.Go(func() { p.alone(p.load) })
 	m.mu.Unlock()
 	if old != nil {
 		old.fence()

@@ -54,8 +54,11 @@ func (p *partition) drain() {
 		if len(writes) == 0 {
 			return
 		}
-		err := persist()
-		p.settle(writes, err)
+		err := p.contain(persist)
+		p.alone(func() { p.settle(writes, err) })
+		for _, w := range writes {
+			w.outcome.conclude(err)
+		}
 		if err != nil && fences(err) {
 			p.m.o.Logger.Info("share partition is fenced", "group", p.key.Group, "partition", p.leader.TopicPartition(), "err", err)
 			p.fence()
@@ -97,6 +100,7 @@ func (p *partition) nextWrites() ([]write, func() error) {
 // settle concludes changes after they were persisted or not.
 func (p *partition) settle(writes []write, err error) {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	if p.mu.phase == active {
 		news := false
 		for _, w := range writes {
@@ -111,9 +115,5 @@ func (p *partition) settle(writes []write, err error) {
 		if next := p.mu.window.Deadline(); err != nil && !next.IsZero() {
 			p.m.alarm.at(p, next) // locks that ran out during the write
 		}
-	}
-	p.mu.Unlock()
-	for _, w := range writes {
-		w.outcome.conclude(err)
 	}
 }

@@ -53,6 +53,10 @@ func (m *AbortedTxn) AppendTo(dst []byte, version int16) []byte {
 	return dst
 }
 
+func (m *AbortedTxn) longestString() (n int) {
+	return n
+}
+
 func (m *AbortedTxn) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "producerId")
@@ -105,6 +109,13 @@ func (m *ConsumerProtocolAssignment) AppendTo(dst []byte, version int16) []byte 
 	return dst
 }
 
+func (m *ConsumerProtocolAssignment) longestString() (n int) {
+	for i := range m.AssignedPartitions {
+		n = max(n, m.AssignedPartitions[i].longestString())
+	}
+	return n
+}
+
 func (m *ConsumerProtocolAssignment) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "assignedPartitions")
@@ -135,6 +146,11 @@ func (m *ConsumerProtocolAssignmentTopicPartition) AppendTo(dst []byte, version 
 	dst = appendString(dst, m.Topic, false)
 	dst = appendArray(dst, m.Partitions, false, false, appendInt32)
 	return dst
+}
+
+func (m *ConsumerProtocolAssignmentTopicPartition) longestString() (n int) {
+	n = max(n, len(m.Topic))
+	return n
 }
 
 func (m *ConsumerProtocolAssignmentTopicPartition) AppendJSON(dst []byte, version int16) []byte {
@@ -208,6 +224,19 @@ func (m *ConsumerProtocolSubscription) AppendTo(dst []byte, version int16) []byt
 	return dst
 }
 
+func (m *ConsumerProtocolSubscription) longestString() (n int) {
+	for _, s := range m.Topics {
+		n = max(n, len(s))
+	}
+	for i := range m.OwnedPartitions {
+		n = max(n, m.OwnedPartitions[i].longestString())
+	}
+	if m.RackID != nil {
+		n = max(n, len(*m.RackID))
+	}
+	return n
+}
+
 func (m *ConsumerProtocolSubscription) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topics")
@@ -262,6 +291,11 @@ func (m *ConsumerProtocolSubscriptionTopicPartition) AppendTo(dst []byte, versio
 	return dst
 }
 
+func (m *ConsumerProtocolSubscriptionTopicPartition) longestString() (n int) {
+	n = max(n, len(m.Topic))
+	return n
+}
+
 func (m *ConsumerProtocolSubscriptionTopicPartition) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	if version >= 1 {
@@ -309,6 +343,10 @@ func (m *ControlRecordTypeSchema) read(r *reader, version int16) {
 func (m *ControlRecordTypeSchema) AppendTo(dst []byte, version int16) []byte {
 	dst = appendInt16(dst, m.Type)
 	return dst
+}
+
+func (m *ControlRecordTypeSchema) longestString() (n int) {
+	return n
 }
 
 func (m *ControlRecordTypeSchema) AppendJSON(dst []byte, version int16) []byte {
@@ -364,6 +402,12 @@ func (m *DefaultPrincipalData) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *DefaultPrincipalData) longestString() (n int) {
+	n = max(n, len(m.Type))
+	n = max(n, len(m.Name))
+	return n
+}
+
 func (m *DefaultPrincipalData) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "type")
@@ -409,6 +453,10 @@ func (m *EndTxnMarker) read(r *reader, version int16) {
 func (m *EndTxnMarker) AppendTo(dst []byte, version int16) []byte {
 	dst = appendInt32(dst, m.CoordinatorEpoch)
 	return dst
+}
+
+func (m *EndTxnMarker) longestString() (n int) {
+	return n
 }
 
 func (m *EndTxnMarker) AppendJSON(dst []byte, version int16) []byte {
@@ -459,6 +507,10 @@ func (m *KRaftVersionRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *KRaftVersionRecord) longestString() (n int) {
+	return n
 }
 
 func (m *KRaftVersionRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -519,6 +571,16 @@ func (m *LeaderChangeMessage) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *LeaderChangeMessage) longestString() (n int) {
+	for i := range m.Voters {
+		n = max(n, m.Voters[i].longestString())
+	}
+	for i := range m.GrantingVoters {
+		n = max(n, m.GrantingVoters[i].longestString())
+	}
+	return n
+}
+
 func (m *LeaderChangeMessage) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "version")
@@ -561,6 +623,10 @@ func (m *LeaderChangeMessageVoter) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *LeaderChangeMessageVoter) longestString() (n int) {
+	return n
 }
 
 func (m *LeaderChangeMessageVoter) AppendJSON(dst []byte, version int16) []byte {
@@ -630,6 +696,13 @@ func (m *RequestHeaderData) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RequestHeaderData) longestString() (n int) {
+	if m.ClientID != nil {
+		n = max(n, len(*m.ClientID))
+	}
+	return n
+}
+
 func (m *RequestHeaderData) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "requestApiKey")
@@ -688,6 +761,10 @@ func (m *ResponseHeaderData) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ResponseHeaderData) longestString() (n int) {
+	return n
+}
+
 func (m *ResponseHeaderData) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "correlationId")
@@ -733,6 +810,10 @@ func (m *SnapshotFooterRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *SnapshotFooterRecord) longestString() (n int) {
+	return n
 }
 
 func (m *SnapshotFooterRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -783,6 +864,10 @@ func (m *SnapshotHeaderRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *SnapshotHeaderRecord) longestString() (n int) {
+	return n
 }
 
 func (m *SnapshotHeaderRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -837,6 +922,13 @@ func (m *VotersRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *VotersRecord) longestString() (n int) {
+	for i := range m.Voters {
+		n = max(n, m.Voters[i].longestString())
+	}
+	return n
+}
+
 func (m *VotersRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "version")
@@ -879,6 +971,14 @@ func (m *VotersRecordVoter) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *VotersRecordVoter) longestString() (n int) {
+	for i := range m.Endpoints {
+		n = max(n, m.Endpoints[i].longestString())
+	}
+	n = max(n, m.KRaftVersionFeature.longestString())
+	return n
 }
 
 func (m *VotersRecordVoter) AppendJSON(dst []byte, version int16) []byte {
@@ -924,6 +1024,12 @@ func (m *VotersRecordEndpoint) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *VotersRecordEndpoint) longestString() (n int) {
+	n = max(n, len(m.Name))
+	n = max(n, len(m.Host))
+	return n
+}
+
 func (m *VotersRecordEndpoint) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -960,6 +1066,10 @@ func (m *VotersRecordKRaftVersionFeature) AppendTo(dst []byte, version int16) []
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *VotersRecordKRaftVersionFeature) longestString() (n int) {
+	return n
 }
 
 func (m *VotersRecordKRaftVersionFeature) AppendJSON(dst []byte, version int16) []byte {

@@ -4,13 +4,19 @@ import "fmt"
 
 // AppendKey appends m as the key of a coordinator record: int16 record type, then the fields. Keys have one
 // version of their own, 0.
-func AppendKey(dst []byte, m Message) []byte {
-	return m.AppendTo(appendInt16(dst, m.APIKey()), 0)
+func AppendKey(dst []byte, m Message) ([]byte, error) {
+	if err := CheckStrings(m); err != nil {
+		return nil, err
+	}
+	return m.AppendTo(appendInt16(dst, m.APIKey()), 0), nil
 }
 
 // AppendValue appends m as the value of a coordinator record: int16 version, then the fields.
-func AppendValue(dst []byte, m Message, version int16) []byte {
-	return m.AppendTo(appendInt16(dst, version), version)
+func AppendValue(dst []byte, m Message, version int16) ([]byte, error) {
+	if err := CheckStrings(m); err != nil {
+		return nil, err
+	}
+	return m.AppendTo(appendInt16(dst, version), version), nil
 }
 
 // DecodeKey reads the key of a coordinator record; newKey is NewGroupKey, NewTxnKey or NewShareKey. A type

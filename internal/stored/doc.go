@@ -22,6 +22,8 @@
 //   - STORED-2: decoding and encoding again at the same version gives the same bytes, unknown tagged fields
 //     included, for everything that Kafka writes.
 //   - STORED-3: a decoded structure does not alias the bytes it was read from.
+//   - STORED-4: AppendKey, AppendValue and AppendFrame refuse a string above MaxStringBytes. Decode reads one where its length
+//     did not wrap, since the first release wrote them.
 //
 // # Concurrency
 //

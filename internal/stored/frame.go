@@ -11,7 +11,16 @@ const frameVersion = 1
 // AppendFrame appends m as the value of a metadata log record:
 //
 //	uvarint 1 (frame) | uvarint record id | uvarint version | body
-func AppendFrame(dst []byte, m Message, version int16) []byte {
+func AppendFrame(dst []byte, m Message, version int16) ([]byte, error) {
+	if err := CheckStrings(m); err != nil {
+		return nil, err
+	}
+	return AppendFrameUnchecked(dst, m, version), nil
+}
+
+// AppendFrameUnchecked is AppendFrame for what a log holds already: a snapshot must keep it, however long. No length wraps,
+// since all metadata records are flexible.
+func AppendFrameUnchecked(dst []byte, m Message, version int16) []byte {
 	dst = binary.AppendUvarint(dst, frameVersion)
 	dst = binary.AppendUvarint(dst, uint64(m.APIKey()))
 	dst = binary.AppendUvarint(dst, uint64(version))

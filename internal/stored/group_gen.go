@@ -50,6 +50,12 @@ func (m *ConsumerGroupCurrentMemberAssignmentKey) AppendTo(dst []byte, version i
 	return dst
 }
 
+func (m *ConsumerGroupCurrentMemberAssignmentKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
+}
+
 func (m *ConsumerGroupCurrentMemberAssignmentKey) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "groupId")
@@ -123,6 +129,16 @@ func (m *ConsumerGroupCurrentMemberAssignmentValue) AppendTo(dst []byte, version
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupCurrentMemberAssignmentValue) longestString() (n int) {
+	for i := range m.AssignedPartitions {
+		n = max(n, m.AssignedPartitions[i].longestString())
+	}
+	for i := range m.PartitionsPendingRevocation {
+		n = max(n, m.PartitionsPendingRevocation[i].longestString())
+	}
+	return n
+}
+
 func (m *ConsumerGroupCurrentMemberAssignmentValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "memberEpoch")
@@ -189,6 +205,10 @@ func (m *ConsumerGroupCurrentMemberAssignmentValueTopicPartitions) AppendTo(dst 
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupCurrentMemberAssignmentValueTopicPartitions) longestString() (n int) {
+	return n
+}
+
 func (m *ConsumerGroupCurrentMemberAssignmentValueTopicPartitions) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicId")
@@ -239,6 +259,12 @@ func (m *ConsumerGroupMemberMetadataKey) AppendTo(dst []byte, version int16) []b
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *ConsumerGroupMemberMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *ConsumerGroupMemberMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -346,6 +372,30 @@ func (m *ConsumerGroupMemberMetadataValue) AppendTo(dst []byte, version int16) [
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupMemberMetadataValue) longestString() (n int) {
+	if m.InstanceID != nil {
+		n = max(n, len(*m.InstanceID))
+	}
+	if m.RackID != nil {
+		n = max(n, len(*m.RackID))
+	}
+	n = max(n, len(m.ClientID))
+	n = max(n, len(m.ClientHost))
+	for _, s := range m.SubscribedTopicNames {
+		n = max(n, len(s))
+	}
+	if m.SubscribedTopicRegex != nil {
+		n = max(n, len(*m.SubscribedTopicRegex))
+	}
+	if m.ServerAssignor != nil {
+		n = max(n, len(*m.ServerAssignor))
+	}
+	if m.ClassicMemberMetadata != nil {
+		n = max(n, m.ClassicMemberMetadata.longestString())
+	}
+	return n
+}
+
 func (m *ConsumerGroupMemberMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "instanceId")
@@ -404,6 +454,13 @@ func (m *ConsumerGroupMemberMetadataValueClassicMemberMetadata) AppendTo(dst []b
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupMemberMetadataValueClassicMemberMetadata) longestString() (n int) {
+	for i := range m.SupportedProtocols {
+		n = max(n, m.SupportedProtocols[i].longestString())
+	}
+	return n
+}
+
 func (m *ConsumerGroupMemberMetadataValueClassicMemberMetadata) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "sessionTimeoutMs")
@@ -440,6 +497,11 @@ func (m *ConsumerGroupMemberMetadataValueClassicProtocol) AppendTo(dst []byte, v
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ConsumerGroupMemberMetadataValueClassicProtocol) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *ConsumerGroupMemberMetadataValueClassicProtocol) AppendJSON(dst []byte, version int16) []byte {
@@ -485,6 +547,11 @@ func (m *ConsumerGroupMetadataKey) read(r *reader, version int16) {
 func (m *ConsumerGroupMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *ConsumerGroupMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ConsumerGroupMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -552,6 +619,10 @@ func (m *ConsumerGroupMetadataValue) AppendTo(dst []byte, version int16) []byte 
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupMetadataValue) longestString() (n int) {
+	return n
+}
+
 func (m *ConsumerGroupMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "epoch")
@@ -599,6 +670,11 @@ func (m *ConsumerGroupPartitionMetadataKey) read(r *reader, version int16) {
 func (m *ConsumerGroupPartitionMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *ConsumerGroupPartitionMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ConsumerGroupPartitionMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -652,6 +728,13 @@ func (m *ConsumerGroupPartitionMetadataValue) AppendTo(dst []byte, version int16
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupPartitionMetadataValue) longestString() (n int) {
+	for i := range m.Topics {
+		n = max(n, m.Topics[i].longestString())
+	}
+	return n
+}
+
 func (m *ConsumerGroupPartitionMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topics")
@@ -696,6 +779,14 @@ func (m *ConsumerGroupPartitionMetadataValueTopicMetadata) AppendTo(dst []byte, 
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupPartitionMetadataValueTopicMetadata) longestString() (n int) {
+	n = max(n, len(m.TopicName))
+	for i := range m.PartitionMetadata {
+		n = max(n, m.PartitionMetadata[i].longestString())
+	}
+	return n
+}
+
 func (m *ConsumerGroupPartitionMetadataValueTopicMetadata) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicId")
@@ -736,6 +827,13 @@ func (m *ConsumerGroupPartitionMetadataValuePartitionMetadata) AppendTo(dst []by
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ConsumerGroupPartitionMetadataValuePartitionMetadata) longestString() (n int) {
+	for _, s := range m.Racks {
+		n = max(n, len(s))
+	}
+	return n
 }
 
 func (m *ConsumerGroupPartitionMetadataValuePartitionMetadata) AppendJSON(dst []byte, version int16) []byte {
@@ -786,6 +884,12 @@ func (m *ConsumerGroupRegularExpressionKey) AppendTo(dst []byte, version int16) 
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.RegularExpression, false)
 	return dst
+}
+
+func (m *ConsumerGroupRegularExpressionKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.RegularExpression))
+	return n
 }
 
 func (m *ConsumerGroupRegularExpressionKey) AppendJSON(dst []byte, version int16) []byte {
@@ -845,6 +949,13 @@ func (m *ConsumerGroupRegularExpressionValue) AppendTo(dst []byte, version int16
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupRegularExpressionValue) longestString() (n int) {
+	for _, s := range m.Topics {
+		n = max(n, len(s))
+	}
+	return n
+}
+
 func (m *ConsumerGroupRegularExpressionValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topics")
@@ -895,6 +1006,12 @@ func (m *ConsumerGroupTargetAssignmentMemberKey) AppendTo(dst []byte, version in
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *ConsumerGroupTargetAssignmentMemberKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *ConsumerGroupTargetAssignmentMemberKey) AppendJSON(dst []byte, version int16) []byte {
@@ -953,6 +1070,13 @@ func (m *ConsumerGroupTargetAssignmentMemberValue) AppendTo(dst []byte, version 
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupTargetAssignmentMemberValue) longestString() (n int) {
+	for i := range m.TopicPartitions {
+		n = max(n, m.TopicPartitions[i].longestString())
+	}
+	return n
+}
+
 func (m *ConsumerGroupTargetAssignmentMemberValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicPartitions")
@@ -987,6 +1111,10 @@ func (m *ConsumerGroupTargetAssignmentMemberValueTopicPartition) AppendTo(dst []
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ConsumerGroupTargetAssignmentMemberValueTopicPartition) longestString() (n int) {
+	return n
 }
 
 func (m *ConsumerGroupTargetAssignmentMemberValueTopicPartition) AppendJSON(dst []byte, version int16) []byte {
@@ -1034,6 +1162,11 @@ func (m *ConsumerGroupTargetAssignmentMetadataKey) read(r *reader, version int16
 func (m *ConsumerGroupTargetAssignmentMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *ConsumerGroupTargetAssignmentMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ConsumerGroupTargetAssignmentMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -1103,6 +1236,10 @@ func (m *ConsumerGroupTargetAssignmentMetadataValue) AppendTo(dst []byte, versio
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ConsumerGroupTargetAssignmentMetadataValue) longestString() (n int) {
+	return n
+}
+
 func (m *ConsumerGroupTargetAssignmentMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "assignmentEpoch")
@@ -1148,6 +1285,11 @@ func (m *GroupMetadataKey) read(r *reader, version int16) {
 func (m *GroupMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.Group, false)
 	return dst
+}
+
+func (m *GroupMetadataKey) longestString() (n int) {
+	n = max(n, len(m.Group))
+	return n
 }
 
 func (m *GroupMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -1223,6 +1365,20 @@ func (m *GroupMetadataValue) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *GroupMetadataValue) longestString() (n int) {
+	n = max(n, len(m.ProtocolType))
+	if m.Protocol != nil {
+		n = max(n, len(*m.Protocol))
+	}
+	if m.Leader != nil {
+		n = max(n, len(*m.Leader))
+	}
+	for i := range m.Members {
+		n = max(n, m.Members[i].longestString())
+	}
+	return n
 }
 
 func (m *GroupMetadataValue) AppendJSON(dst []byte, version int16) []byte {
@@ -1304,6 +1460,16 @@ func (m *GroupMetadataValueMemberMetadata) AppendTo(dst []byte, version int16) [
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *GroupMetadataValueMemberMetadata) longestString() (n int) {
+	n = max(n, len(m.MemberID))
+	if m.GroupInstanceID != nil {
+		n = max(n, len(*m.GroupInstanceID))
+	}
+	n = max(n, len(m.ClientID))
+	n = max(n, len(m.ClientHost))
+	return n
+}
+
 func (m *GroupMetadataValueMemberMetadata) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "memberId")
@@ -1371,6 +1537,12 @@ func (m *LegacyOffsetCommitKey) AppendTo(dst []byte, version int16) []byte {
 	return dst
 }
 
+func (m *LegacyOffsetCommitKey) longestString() (n int) {
+	n = max(n, len(m.Group))
+	n = max(n, len(m.Topic))
+	return n
+}
+
 func (m *LegacyOffsetCommitKey) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "group")
@@ -1424,6 +1596,11 @@ func (m *LegacyOffsetCommitValue) AppendTo(dst []byte, version int16) []byte {
 	return dst
 }
 
+func (m *LegacyOffsetCommitValue) longestString() (n int) {
+	n = max(n, len(m.Metadata))
+	return n
+}
+
 func (m *LegacyOffsetCommitValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "offset")
@@ -1475,6 +1652,12 @@ func (m *OffsetCommitKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.Topic, false)
 	dst = appendInt32(dst, m.Partition)
 	return dst
+}
+
+func (m *OffsetCommitKey) longestString() (n int) {
+	n = max(n, len(m.Group))
+	n = max(n, len(m.Topic))
+	return n
 }
 
 func (m *OffsetCommitKey) AppendJSON(dst []byte, version int16) []byte {
@@ -1574,6 +1757,11 @@ func (m *OffsetCommitValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *OffsetCommitValue) longestString() (n int) {
+	n = max(n, len(m.Metadata))
+	return n
+}
+
 func (m *OffsetCommitValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "offset")
@@ -1636,6 +1824,12 @@ func (m *ShareGroupCurrentMemberAssignmentKey) AppendTo(dst []byte, version int1
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *ShareGroupCurrentMemberAssignmentKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *ShareGroupCurrentMemberAssignmentKey) AppendJSON(dst []byte, version int16) []byte {
@@ -1703,6 +1897,13 @@ func (m *ShareGroupCurrentMemberAssignmentValue) AppendTo(dst []byte, version in
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupCurrentMemberAssignmentValue) longestString() (n int) {
+	for i := range m.AssignedPartitions {
+		n = max(n, m.AssignedPartitions[i].longestString())
+	}
+	return n
+}
+
 func (m *ShareGroupCurrentMemberAssignmentValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "memberEpoch")
@@ -1743,6 +1944,10 @@ func (m *ShareGroupCurrentMemberAssignmentValueTopicPartitions) AppendTo(dst []b
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ShareGroupCurrentMemberAssignmentValueTopicPartitions) longestString() (n int) {
+	return n
 }
 
 func (m *ShareGroupCurrentMemberAssignmentValueTopicPartitions) AppendJSON(dst []byte, version int16) []byte {
@@ -1791,6 +1996,12 @@ func (m *ShareGroupMemberMetadataKey) AppendTo(dst []byte, version int16) []byte
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *ShareGroupMemberMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *ShareGroupMemberMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -1853,6 +2064,18 @@ func (m *ShareGroupMemberMetadataValue) AppendTo(dst []byte, version int16) []by
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupMemberMetadataValue) longestString() (n int) {
+	if m.RackID != nil {
+		n = max(n, len(*m.RackID))
+	}
+	n = max(n, len(m.ClientID))
+	n = max(n, len(m.ClientHost))
+	for _, s := range m.SubscribedTopicNames {
+		n = max(n, len(s))
+	}
+	return n
+}
+
 func (m *ShareGroupMemberMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "rackId")
@@ -1900,6 +2123,11 @@ func (m *ShareGroupMetadataKey) read(r *reader, version int16) {
 func (m *ShareGroupMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *ShareGroupMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ShareGroupMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -1952,6 +2180,10 @@ func (m *ShareGroupMetadataValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupMetadataValue) longestString() (n int) {
+	return n
+}
+
 func (m *ShareGroupMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "epoch")
@@ -1997,6 +2229,11 @@ func (m *ShareGroupStatePartitionMetadataKey) read(r *reader, version int16) {
 func (m *ShareGroupStatePartitionMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *ShareGroupStatePartitionMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ShareGroupStatePartitionMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -2066,6 +2303,19 @@ func (m *ShareGroupStatePartitionMetadataValue) AppendTo(dst []byte, version int
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupStatePartitionMetadataValue) longestString() (n int) {
+	for i := range m.InitializingTopics {
+		n = max(n, m.InitializingTopics[i].longestString())
+	}
+	for i := range m.InitializedTopics {
+		n = max(n, m.InitializedTopics[i].longestString())
+	}
+	for i := range m.DeletingTopics {
+		n = max(n, m.DeletingTopics[i].longestString())
+	}
+	return n
+}
+
 func (m *ShareGroupStatePartitionMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "initializingTopics")
@@ -2113,6 +2363,11 @@ func (m *ShareGroupStatePartitionMetadataValueTopicPartitionsInfo) AppendTo(dst 
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupStatePartitionMetadataValueTopicPartitionsInfo) longestString() (n int) {
+	n = max(n, len(m.TopicName))
+	return n
+}
+
 func (m *ShareGroupStatePartitionMetadataValueTopicPartitionsInfo) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicId")
@@ -2149,6 +2404,11 @@ func (m *ShareGroupStatePartitionMetadataValueTopicInfo) AppendTo(dst []byte, ve
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ShareGroupStatePartitionMetadataValueTopicInfo) longestString() (n int) {
+	n = max(n, len(m.TopicName))
+	return n
 }
 
 func (m *ShareGroupStatePartitionMetadataValueTopicInfo) AppendJSON(dst []byte, version int16) []byte {
@@ -2199,6 +2459,12 @@ func (m *ShareGroupTargetAssignmentMemberKey) AppendTo(dst []byte, version int16
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *ShareGroupTargetAssignmentMemberKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *ShareGroupTargetAssignmentMemberKey) AppendJSON(dst []byte, version int16) []byte {
@@ -2254,6 +2520,13 @@ func (m *ShareGroupTargetAssignmentMemberValue) AppendTo(dst []byte, version int
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupTargetAssignmentMemberValue) longestString() (n int) {
+	for i := range m.TopicPartitions {
+		n = max(n, m.TopicPartitions[i].longestString())
+	}
+	return n
+}
+
 func (m *ShareGroupTargetAssignmentMemberValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicPartitions")
@@ -2288,6 +2561,10 @@ func (m *ShareGroupTargetAssignmentMemberValueTopicPartition) AppendTo(dst []byt
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ShareGroupTargetAssignmentMemberValueTopicPartition) longestString() (n int) {
+	return n
 }
 
 func (m *ShareGroupTargetAssignmentMemberValueTopicPartition) AppendJSON(dst []byte, version int16) []byte {
@@ -2335,6 +2612,11 @@ func (m *ShareGroupTargetAssignmentMetadataKey) read(r *reader, version int16) {
 func (m *ShareGroupTargetAssignmentMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *ShareGroupTargetAssignmentMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ShareGroupTargetAssignmentMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -2404,6 +2686,10 @@ func (m *ShareGroupTargetAssignmentMetadataValue) AppendTo(dst []byte, version i
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareGroupTargetAssignmentMetadataValue) longestString() (n int) {
+	return n
+}
+
 func (m *ShareGroupTargetAssignmentMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "assignmentEpoch")
@@ -2454,6 +2740,12 @@ func (m *StreamsGroupCurrentMemberAssignmentKey) AppendTo(dst []byte, version in
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *StreamsGroupCurrentMemberAssignmentKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *StreamsGroupCurrentMemberAssignmentKey) AppendJSON(dst []byte, version int16) []byte {
@@ -2543,6 +2835,28 @@ func (m *StreamsGroupCurrentMemberAssignmentValue) AppendTo(dst []byte, version 
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupCurrentMemberAssignmentValue) longestString() (n int) {
+	for i := range m.ActiveTasks {
+		n = max(n, m.ActiveTasks[i].longestString())
+	}
+	for i := range m.StandbyTasks {
+		n = max(n, m.StandbyTasks[i].longestString())
+	}
+	for i := range m.WarmupTasks {
+		n = max(n, m.WarmupTasks[i].longestString())
+	}
+	for i := range m.ActiveTasksPendingRevocation {
+		n = max(n, m.ActiveTasksPendingRevocation[i].longestString())
+	}
+	for i := range m.StandbyTasksPendingRevocation {
+		n = max(n, m.StandbyTasksPendingRevocation[i].longestString())
+	}
+	for i := range m.WarmupTasksPendingRevocation {
+		n = max(n, m.WarmupTasksPendingRevocation[i].longestString())
+	}
+	return n
+}
+
 func (m *StreamsGroupCurrentMemberAssignmentValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "memberEpoch")
@@ -2625,6 +2939,11 @@ func (m *StreamsGroupCurrentMemberAssignmentValueTaskIds) AppendTo(dst []byte, v
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupCurrentMemberAssignmentValueTaskIds) longestString() (n int) {
+	n = max(n, len(m.SubtopologyID))
+	return n
+}
+
 func (m *StreamsGroupCurrentMemberAssignmentValueTaskIds) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "subtopologyId")
@@ -2675,6 +2994,12 @@ func (m *StreamsGroupMemberMetadataKey) AppendTo(dst []byte, version int16) []by
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *StreamsGroupMemberMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *StreamsGroupMemberMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -2764,6 +3089,25 @@ func (m *StreamsGroupMemberMetadataValue) AppendTo(dst []byte, version int16) []
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupMemberMetadataValue) longestString() (n int) {
+	if m.InstanceID != nil {
+		n = max(n, len(*m.InstanceID))
+	}
+	if m.RackID != nil {
+		n = max(n, len(*m.RackID))
+	}
+	n = max(n, len(m.ClientID))
+	n = max(n, len(m.ClientHost))
+	n = max(n, len(m.ProcessID))
+	if m.UserEndpoint != nil {
+		n = max(n, m.UserEndpoint.longestString())
+	}
+	for i := range m.ClientTags {
+		n = max(n, m.ClientTags[i].longestString())
+	}
+	return n
+}
+
 func (m *StreamsGroupMemberMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "instanceId")
@@ -2818,6 +3162,11 @@ func (m *StreamsGroupMemberMetadataValueEndpoint) AppendTo(dst []byte, version i
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupMemberMetadataValueEndpoint) longestString() (n int) {
+	n = max(n, len(m.Host))
+	return n
+}
+
 func (m *StreamsGroupMemberMetadataValueEndpoint) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "host")
@@ -2852,6 +3201,12 @@ func (m *StreamsGroupMemberMetadataValueKeyValue) AppendTo(dst []byte, version i
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *StreamsGroupMemberMetadataValueKeyValue) longestString() (n int) {
+	n = max(n, len(m.Key))
+	n = max(n, len(m.Value))
+	return n
 }
 
 func (m *StreamsGroupMemberMetadataValueKeyValue) AppendJSON(dst []byte, version int16) []byte {
@@ -2897,6 +3252,11 @@ func (m *StreamsGroupMetadataKey) read(r *reader, version int16) {
 func (m *StreamsGroupMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *StreamsGroupMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *StreamsGroupMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -3010,6 +3370,13 @@ func (m *StreamsGroupMetadataValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupMetadataValue) longestString() (n int) {
+	for i := range m.LastAssignmentConfigs {
+		n = max(n, m.LastAssignmentConfigs[i].longestString())
+	}
+	return n
+}
+
 func (m *StreamsGroupMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "epoch")
@@ -3064,6 +3431,12 @@ func (m *StreamsGroupMetadataValueLastAssignmentConfig) AppendTo(dst []byte, ver
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupMetadataValueLastAssignmentConfig) longestString() (n int) {
+	n = max(n, len(m.Key))
+	n = max(n, len(m.Value))
+	return n
+}
+
 func (m *StreamsGroupMetadataValueLastAssignmentConfig) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "key")
@@ -3112,6 +3485,12 @@ func (m *StreamsGroupTargetAssignmentMemberKey) AppendTo(dst []byte, version int
 	dst = appendString(dst, m.GroupID, false)
 	dst = appendString(dst, m.MemberID, false)
 	return dst
+}
+
+func (m *StreamsGroupTargetAssignmentMemberKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	n = max(n, len(m.MemberID))
+	return n
 }
 
 func (m *StreamsGroupTargetAssignmentMemberKey) AppendJSON(dst []byte, version int16) []byte {
@@ -3177,6 +3556,19 @@ func (m *StreamsGroupTargetAssignmentMemberValue) AppendTo(dst []byte, version i
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupTargetAssignmentMemberValue) longestString() (n int) {
+	for i := range m.ActiveTasks {
+		n = max(n, m.ActiveTasks[i].longestString())
+	}
+	for i := range m.StandbyTasks {
+		n = max(n, m.StandbyTasks[i].longestString())
+	}
+	for i := range m.WarmupTasks {
+		n = max(n, m.WarmupTasks[i].longestString())
+	}
+	return n
+}
+
 func (m *StreamsGroupTargetAssignmentMemberValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "activeTasks")
@@ -3219,6 +3611,11 @@ func (m *StreamsGroupTargetAssignmentMemberValueTaskIds) AppendTo(dst []byte, ve
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *StreamsGroupTargetAssignmentMemberValueTaskIds) longestString() (n int) {
+	n = max(n, len(m.SubtopologyID))
+	return n
 }
 
 func (m *StreamsGroupTargetAssignmentMemberValueTaskIds) AppendJSON(dst []byte, version int16) []byte {
@@ -3266,6 +3663,11 @@ func (m *StreamsGroupTargetAssignmentMetadataKey) read(r *reader, version int16)
 func (m *StreamsGroupTargetAssignmentMetadataKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *StreamsGroupTargetAssignmentMetadataKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *StreamsGroupTargetAssignmentMetadataKey) AppendJSON(dst []byte, version int16) []byte {
@@ -3335,6 +3737,10 @@ func (m *StreamsGroupTargetAssignmentMetadataValue) AppendTo(dst []byte, version
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupTargetAssignmentMetadataValue) longestString() (n int) {
+	return n
+}
+
 func (m *StreamsGroupTargetAssignmentMetadataValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "assignmentEpoch")
@@ -3380,6 +3786,11 @@ func (m *StreamsGroupTopologyKey) read(r *reader, version int16) {
 func (m *StreamsGroupTopologyKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendString(dst, m.GroupID, false)
 	return dst
+}
+
+func (m *StreamsGroupTopologyKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *StreamsGroupTopologyKey) AppendJSON(dst []byte, version int16) []byte {
@@ -3432,6 +3843,13 @@ func (m *StreamsGroupTopologyValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupTopologyValue) longestString() (n int) {
+	for i := range m.Subtopologies {
+		n = max(n, m.Subtopologies[i].longestString())
+	}
+	return n
+}
+
 func (m *StreamsGroupTopologyValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "epoch")
@@ -3481,6 +3899,29 @@ func (m *StreamsGroupTopologyValueSubtopology) AppendTo(dst []byte, version int1
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *StreamsGroupTopologyValueSubtopology) longestString() (n int) {
+	n = max(n, len(m.SubtopologyID))
+	for _, s := range m.SourceTopics {
+		n = max(n, len(s))
+	}
+	for _, s := range m.SourceTopicRegex {
+		n = max(n, len(s))
+	}
+	for i := range m.StateChangelogTopics {
+		n = max(n, m.StateChangelogTopics[i].longestString())
+	}
+	for _, s := range m.RepartitionSinkTopics {
+		n = max(n, len(s))
+	}
+	for i := range m.RepartitionSourceTopics {
+		n = max(n, m.RepartitionSourceTopics[i].longestString())
+	}
+	for i := range m.CopartitionGroups {
+		n = max(n, m.CopartitionGroups[i].longestString())
+	}
+	return n
 }
 
 func (m *StreamsGroupTopologyValueSubtopology) AppendJSON(dst []byte, version int16) []byte {
@@ -3537,6 +3978,14 @@ func (m *StreamsGroupTopologyValueTopicInfo) AppendTo(dst []byte, version int16)
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupTopologyValueTopicInfo) longestString() (n int) {
+	n = max(n, len(m.Name))
+	for i := range m.TopicConfigs {
+		n = max(n, m.TopicConfigs[i].longestString())
+	}
+	return n
+}
+
 func (m *StreamsGroupTopologyValueTopicInfo) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -3577,6 +4026,12 @@ func (m *StreamsGroupTopologyValueTopicConfig) AppendTo(dst []byte, version int1
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *StreamsGroupTopologyValueTopicConfig) longestString() (n int) {
+	n = max(n, len(m.Key))
+	n = max(n, len(m.Value))
+	return n
+}
+
 func (m *StreamsGroupTopologyValueTopicConfig) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "key")
@@ -3614,6 +4069,10 @@ func (m *StreamsGroupTopologyValueCopartitionGroup) AppendTo(dst []byte, version
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *StreamsGroupTopologyValueCopartitionGroup) longestString() (n int) {
+	return n
 }
 
 func (m *StreamsGroupTopologyValueCopartitionGroup) AppendJSON(dst []byte, version int16) []byte {

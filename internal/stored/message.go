@@ -10,7 +10,7 @@ type Message interface {
 	// RecordName is the name of the schema, for example PartitionRecord (records have fields called Name).
 	RecordName() string
 	// AppendTo appends the encoding at version, which must not be above HighestVersion. Fields that the
-	// version does not have are left out.
+	// version does not have are left out. The message must have passed CheckStrings.
 	AppendTo(dst []byte, version int16) []byte
 	// Decode reads the encoding at version from the start of b, replacing all fields, and returns what
 	// follows it. The message does not alias b.
@@ -18,6 +18,8 @@ type Message interface {
 	// AppendJSON appends the JSON that Kafka's dump tool prints for version: lower camel names in schema
 	// order, bytes in base64, ids in URL-safe base64, tagged fields left out at their default.
 	AppendJSON(dst []byte, version int16) []byte
+	// longestString is the length in bytes of the longest string in any field.
+	longestString() int
 }
 
 // DumpName returns the name that Kafka's dump tool prints for a metadata record, PARTITION_RECORD for a

@@ -63,6 +63,13 @@ func (m *AbortTransactionRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *AbortTransactionRecord) longestString() (n int) {
+	if m.Reason != nil {
+		n = max(n, len(*m.Reason))
+	}
+	return n
+}
+
 func (m *AbortTransactionRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	if m.Reason != nil {
@@ -131,6 +138,13 @@ func (m *AccessControlEntryRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *AccessControlEntryRecord) longestString() (n int) {
+	n = max(n, len(m.ResourceName))
+	n = max(n, len(m.Principal))
+	n = max(n, len(m.Host))
+	return n
 }
 
 func (m *AccessControlEntryRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -207,6 +221,13 @@ func (m *BeginTransactionRecord) AppendTo(dst []byte, version int16) []byte {
 		dst = endTag(dst, start)
 	}
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *BeginTransactionRecord) longestString() (n int) {
+	if m.Name != nil {
+		n = max(n, len(*m.Name))
+	}
+	return n
 }
 
 func (m *BeginTransactionRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -315,6 +336,10 @@ func (m *BrokerRegistrationChangeRecord) AppendTo(dst []byte, version int16) []b
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *BrokerRegistrationChangeRecord) longestString() (n int) {
+	return n
+}
+
 func (m *BrokerRegistrationChangeRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "brokerId")
@@ -380,6 +405,11 @@ func (m *ClearElrRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ClearElrRecord) longestString() (n int) {
+	n = max(n, len(m.TopicName))
+	return n
+}
+
 func (m *ClearElrRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicName")
@@ -436,6 +466,14 @@ func (m *ClientQuotaRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ClientQuotaRecord) longestString() (n int) {
+	for i := range m.Entity {
+		n = max(n, m.Entity[i].longestString())
+	}
+	n = max(n, len(m.Key))
+	return n
+}
+
 func (m *ClientQuotaRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "entity")
@@ -476,6 +514,14 @@ func (m *ClientQuotaRecordEntityData) AppendTo(dst []byte, version int16) []byte
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ClientQuotaRecordEntityData) longestString() (n int) {
+	n = max(n, len(m.EntityType))
+	if m.EntityName != nil {
+		n = max(n, len(*m.EntityName))
+	}
+	return n
 }
 
 func (m *ClientQuotaRecordEntityData) AppendJSON(dst []byte, version int16) []byte {
@@ -536,6 +582,15 @@ func (m *ConfigRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ConfigRecord) longestString() (n int) {
+	n = max(n, len(m.ResourceName))
+	n = max(n, len(m.Name))
+	if m.Value != nil {
+		n = max(n, len(*m.Value))
+	}
+	return n
 }
 
 func (m *ConfigRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -609,6 +664,16 @@ func (m *DelegationTokenRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *DelegationTokenRecord) longestString() (n int) {
+	n = max(n, len(m.Owner))
+	n = max(n, len(m.Requester))
+	for _, s := range m.Renewers {
+		n = max(n, len(s))
+	}
+	n = max(n, len(m.TokenID))
+	return n
+}
+
 func (m *DelegationTokenRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "owner")
@@ -665,6 +730,10 @@ func (m *EndTransactionRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *EndTransactionRecord) longestString() (n int) {
+	return n
+}
+
 func (m *EndTransactionRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	return append(dst, '}')
@@ -711,6 +780,11 @@ func (m *FeatureLevelRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *FeatureLevelRecord) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *FeatureLevelRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -765,6 +839,10 @@ func (m *FenceBrokerRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *FenceBrokerRecord) longestString() (n int) {
+	return n
+}
+
 func (m *FenceBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "id")
@@ -809,6 +887,10 @@ func (m *NoOpRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *NoOpRecord) longestString() (n int) {
+	return n
 }
 
 func (m *NoOpRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -977,6 +1059,10 @@ func (m *PartitionChangeRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *PartitionChangeRecord) longestString() (n int) {
+	return n
+}
+
 func (m *PartitionChangeRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "partitionId")
@@ -1140,6 +1226,10 @@ func (m *PartitionRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *PartitionRecord) longestString() (n int) {
+	return n
+}
+
 func (m *PartitionRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "partitionId")
@@ -1225,6 +1315,10 @@ func (m *ProducerIdsRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ProducerIdsRecord) longestString() (n int) {
+	return n
 }
 
 func (m *ProducerIdsRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -1343,6 +1437,19 @@ func (m *RegisterBrokerRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RegisterBrokerRecord) longestString() (n int) {
+	for i := range m.EndPoints {
+		n = max(n, m.EndPoints[i].longestString())
+	}
+	for i := range m.Features {
+		n = max(n, m.Features[i].longestString())
+	}
+	if m.Rack != nil {
+		n = max(n, len(*m.Rack))
+	}
+	return n
+}
+
 func (m *RegisterBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "brokerId")
@@ -1411,6 +1518,12 @@ func (m *RegisterBrokerRecordBrokerEndpoint) AppendTo(dst []byte, version int16)
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RegisterBrokerRecordBrokerEndpoint) longestString() (n int) {
+	n = max(n, len(m.Name))
+	n = max(n, len(m.Host))
+	return n
+}
+
 func (m *RegisterBrokerRecordBrokerEndpoint) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -1452,6 +1565,11 @@ func (m *RegisterBrokerRecordBrokerFeature) AppendTo(dst []byte, version int16) 
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RegisterBrokerRecordBrokerFeature) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *RegisterBrokerRecordBrokerFeature) AppendJSON(dst []byte, version int16) []byte {
@@ -1517,6 +1635,16 @@ func (m *RegisterControllerRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RegisterControllerRecord) longestString() (n int) {
+	for i := range m.EndPoints {
+		n = max(n, m.EndPoints[i].longestString())
+	}
+	for i := range m.Features {
+		n = max(n, m.Features[i].longestString())
+	}
+	return n
+}
+
 func (m *RegisterControllerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "controllerId")
@@ -1569,6 +1697,12 @@ func (m *RegisterControllerRecordControllerEndpoint) AppendTo(dst []byte, versio
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RegisterControllerRecordControllerEndpoint) longestString() (n int) {
+	n = max(n, len(m.Name))
+	n = max(n, len(m.Host))
+	return n
+}
+
 func (m *RegisterControllerRecordControllerEndpoint) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -1610,6 +1744,11 @@ func (m *RegisterControllerRecordControllerFeature) AppendTo(dst []byte, version
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RegisterControllerRecordControllerFeature) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *RegisterControllerRecordControllerFeature) AppendJSON(dst []byte, version int16) []byte {
@@ -1663,6 +1802,10 @@ func (m *RemoveAccessControlEntryRecord) AppendTo(dst []byte, version int16) []b
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoveAccessControlEntryRecord) longestString() (n int) {
+	return n
+}
+
 func (m *RemoveAccessControlEntryRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "id")
@@ -1710,6 +1853,11 @@ func (m *RemoveDelegationTokenRecord) AppendTo(dst []byte, version int16) []byte
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoveDelegationTokenRecord) longestString() (n int) {
+	n = max(n, len(m.TokenID))
+	return n
+}
+
 func (m *RemoveDelegationTokenRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "tokenId")
@@ -1755,6 +1903,10 @@ func (m *RemoveTopicRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RemoveTopicRecord) longestString() (n int) {
+	return n
 }
 
 func (m *RemoveTopicRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -1809,6 +1961,11 @@ func (m *RemoveUserScramCredentialRecord) AppendTo(dst []byte, version int16) []
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoveUserScramCredentialRecord) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
+}
+
 func (m *RemoveUserScramCredentialRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -1859,6 +2016,11 @@ func (m *TopicRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *TopicRecord) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *TopicRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -1913,6 +2075,10 @@ func (m *UnfenceBrokerRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *UnfenceBrokerRecord) longestString() (n int) {
+	return n
+}
+
 func (m *UnfenceBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "id")
@@ -1965,6 +2131,10 @@ func (m *UnregisterBrokerRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *UnregisterBrokerRecord) longestString() (n int) {
+	return n
+}
+
 func (m *UnregisterBrokerRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "brokerId")
@@ -2012,6 +2182,10 @@ func (m *UnregisterControllerRecord) AppendTo(dst []byte, version int16) []byte 
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *UnregisterControllerRecord) longestString() (n int) {
+	return n
 }
 
 func (m *UnregisterControllerRecord) AppendJSON(dst []byte, version int16) []byte {
@@ -2076,6 +2250,11 @@ func (m *UserScramCredentialRecord) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *UserScramCredentialRecord) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
+}
+
 func (m *UserScramCredentialRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -2131,6 +2310,10 @@ func (m *ZkMigrationStateRecord) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ZkMigrationStateRecord) longestString() (n int) {
+	return n
 }
 
 func (m *ZkMigrationStateRecord) AppendJSON(dst []byte, version int16) []byte {

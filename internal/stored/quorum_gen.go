@@ -87,6 +87,14 @@ func (m *QuorumStateData) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *QuorumStateData) longestString() (n int) {
+	n = max(n, len(m.ClusterID))
+	for i := range m.CurrentVoters {
+		n = max(n, m.CurrentVoters[i].longestString())
+	}
+	return n
+}
+
 func (m *QuorumStateData) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	if version == 0 {
@@ -140,6 +148,10 @@ func (m *QuorumStateDataVoter) AppendTo(dst []byte, version int16) []byte {
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *QuorumStateDataVoter) longestString() (n int) {
+	return n
 }
 
 func (m *QuorumStateDataVoter) AppendJSON(dst []byte, version int16) []byte {

@@ -47,6 +47,13 @@ func (m *ProducerSnapshot) AppendTo(dst []byte, version int16) []byte {
 	return dst
 }
 
+func (m *ProducerSnapshot) longestString() (n int) {
+	for i := range m.ProducerEntries {
+		n = max(n, m.ProducerEntries[i].longestString())
+	}
+	return n
+}
+
 func (m *ProducerSnapshot) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "crc")
@@ -95,6 +102,10 @@ func (m *ProducerSnapshotProducerEntry) AppendTo(dst []byte, version int16) []by
 	dst = appendInt32(dst, m.CoordinatorEpoch)
 	dst = appendInt64(dst, m.CurrentTxnFirstOffset)
 	return dst
+}
+
+func (m *ProducerSnapshotProducerEntry) longestString() (n int) {
+	return n
 }
 
 func (m *ProducerSnapshotProducerEntry) AppendJSON(dst []byte, version int16) []byte {
@@ -210,6 +221,14 @@ func (m *RemoteLogSegmentMetadataRecord) AppendTo(dst []byte, version int16) []b
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoteLogSegmentMetadataRecord) longestString() (n int) {
+	n = max(n, m.RemoteLogSegmentID.longestString())
+	for i := range m.SegmentLeaderEpochs {
+		n = max(n, m.SegmentLeaderEpochs[i].longestString())
+	}
+	return n
+}
+
 func (m *RemoteLogSegmentMetadataRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "remoteLogSegmentId")
@@ -270,6 +289,11 @@ func (m *RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry) AppendTo(dst []b
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry) longestString() (n int) {
+	n = max(n, m.TopicIDPartition.longestString())
+	return n
+}
+
 func (m *RemoteLogSegmentMetadataRecordRemoteLogSegmentIdEntry) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicIdPartition")
@@ -309,6 +333,11 @@ func (m *RemoteLogSegmentMetadataRecordTopicIdPartitionEntry) AppendTo(dst []byt
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoteLogSegmentMetadataRecordTopicIdPartitionEntry) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
+}
+
 func (m *RemoteLogSegmentMetadataRecordTopicIdPartitionEntry) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "name")
@@ -345,6 +374,10 @@ func (m *RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry) AppendTo(dst []b
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry) longestString() (n int) {
+	return n
 }
 
 func (m *RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry) AppendJSON(dst []byte, version int16) []byte {
@@ -448,6 +481,13 @@ func (m *RemoteLogSegmentMetadataSnapshotRecord) AppendTo(dst []byte, version in
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoteLogSegmentMetadataSnapshotRecord) longestString() (n int) {
+	for i := range m.SegmentLeaderEpochs {
+		n = max(n, m.SegmentLeaderEpochs[i].longestString())
+	}
+	return n
+}
+
 func (m *RemoteLogSegmentMetadataSnapshotRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "segmentId")
@@ -504,6 +544,10 @@ func (m *RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry) AppendTo
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry) longestString() (n int) {
+	return n
 }
 
 func (m *RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry) AppendJSON(dst []byte, version int16) []byte {
@@ -571,6 +615,11 @@ func (m *RemoteLogSegmentMetadataUpdateRecord) AppendTo(dst []byte, version int1
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoteLogSegmentMetadataUpdateRecord) longestString() (n int) {
+	n = max(n, m.RemoteLogSegmentID.longestString())
+	return n
+}
+
 func (m *RemoteLogSegmentMetadataUpdateRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "remoteLogSegmentId")
@@ -615,6 +664,11 @@ func (m *RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry) AppendTo(d
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry) longestString() (n int) {
+	n = max(n, m.TopicIDPartition.longestString())
+	return n
+}
+
 func (m *RemoteLogSegmentMetadataUpdateRecordRemoteLogSegmentIdEntry) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicIdPartition")
@@ -652,6 +706,11 @@ func (m *RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry) AppendTo(dst
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *RemoteLogSegmentMetadataUpdateRecordTopicIdPartitionEntry) AppendJSON(dst []byte, version int16) []byte {
@@ -718,6 +777,11 @@ func (m *RemotePartitionDeleteMetadataRecord) AppendTo(dst []byte, version int16
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *RemotePartitionDeleteMetadataRecord) longestString() (n int) {
+	n = max(n, m.TopicIDPartition.longestString())
+	return n
+}
+
 func (m *RemotePartitionDeleteMetadataRecord) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "topicIdPartition")
@@ -759,6 +823,11 @@ func (m *RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry) AppendTo(dst 
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry) longestString() (n int) {
+	n = max(n, len(m.Name))
+	return n
 }
 
 func (m *RemotePartitionDeleteMetadataRecordTopicIdPartitionEntry) AppendJSON(dst []byte, version int16) []byte {

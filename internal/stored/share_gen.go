@@ -50,6 +50,11 @@ func (m *ShareSnapshotKey) AppendTo(dst []byte, version int16) []byte {
 	return dst
 }
 
+func (m *ShareSnapshotKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
+}
+
 func (m *ShareSnapshotKey) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "groupId")
@@ -139,6 +144,13 @@ func (m *ShareSnapshotValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareSnapshotValue) longestString() (n int) {
+	for i := range m.StateBatches {
+		n = max(n, m.StateBatches[i].longestString())
+	}
+	return n
+}
+
 func (m *ShareSnapshotValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "snapshotEpoch")
@@ -195,6 +207,10 @@ func (m *ShareSnapshotValueStateBatch) AppendTo(dst []byte, version int16) []byt
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareSnapshotValueStateBatch) longestString() (n int) {
+	return n
+}
+
 func (m *ShareSnapshotValueStateBatch) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "firstOffset")
@@ -248,6 +264,11 @@ func (m *ShareUpdateKey) AppendTo(dst []byte, version int16) []byte {
 	dst = appendUUID(dst, m.TopicID)
 	dst = appendInt32(dst, m.Partition)
 	return dst
+}
+
+func (m *ShareUpdateKey) longestString() (n int) {
+	n = max(n, len(m.GroupID))
+	return n
 }
 
 func (m *ShareUpdateKey) AppendJSON(dst []byte, version int16) []byte {
@@ -330,6 +351,13 @@ func (m *ShareUpdateValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *ShareUpdateValue) longestString() (n int) {
+	for i := range m.StateBatches {
+		n = max(n, m.StateBatches[i].longestString())
+	}
+	return n
+}
+
 func (m *ShareUpdateValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "snapshotEpoch")
@@ -378,6 +406,10 @@ func (m *ShareUpdateValueStateBatch) AppendTo(dst []byte, version int16) []byte 
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *ShareUpdateValueStateBatch) longestString() (n int) {
+	return n
 }
 
 func (m *ShareUpdateValueStateBatch) AppendJSON(dst []byte, version int16) []byte {

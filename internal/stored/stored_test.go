@@ -222,7 +222,7 @@ func dumpText(family, keyHex, valueHex string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if got := AppendFrame(nil, m, version); string(got) != string(value) {
+		if got, err := AppendFrame(nil, m, version); err != nil || string(got) != string(value) {
 			return "", errors.New("does not encode to the same bytes")
 		}
 		return `{"type":"` + DumpName(m) + `","version":` + strconv.Itoa(int(version)) + `,"data":` + string(m.AppendJSON(nil, version)) + "}", nil
@@ -249,7 +249,7 @@ func dumpText(family, keyHex, valueHex string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if got := AppendKey(nil, k); string(got) != string(key) {
+	if got, err := AppendKey(nil, k); err != nil || string(got) != string(key) {
 		return "", errors.New("key does not encode to the same bytes")
 	}
 	text := `{"type":"` + strconv.Itoa(int(k.APIKey())) + `","data":` + string(k.AppendJSON(nil, 0)) + "} "
@@ -260,7 +260,7 @@ func dumpText(family, keyHex, valueHex string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if got := AppendValue(nil, v, version); string(got) != string(value) {
+	if got, err := AppendValue(nil, v, version); err != nil || string(got) != string(value) {
 		return "", errors.New("value does not encode to the same bytes")
 	}
 	return text + `{"version":"` + strconv.Itoa(int(version)) + `","data":` + string(v.AppendJSON(nil, version)) + "}", nil

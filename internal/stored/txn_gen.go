@@ -42,6 +42,11 @@ func (m *TransactionLogKey) AppendTo(dst []byte, version int16) []byte {
 	return dst
 }
 
+func (m *TransactionLogKey) longestString() (n int) {
+	n = max(n, len(m.TransactionalID))
+	return n
+}
+
 func (m *TransactionLogKey) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "transactionalId")
@@ -171,6 +176,13 @@ func (m *TransactionLogValue) AppendTo(dst []byte, version int16) []byte {
 	return appendRawTags(dst, m.unknown)
 }
 
+func (m *TransactionLogValue) longestString() (n int) {
+	for i := range m.TransactionPartitions {
+		n = max(n, m.TransactionPartitions[i].longestString())
+	}
+	return n
+}
+
 func (m *TransactionLogValue) AppendJSON(dst []byte, version int16) []byte {
 	dst = append(dst, '{')
 	dst = appendName(dst, "producerId")
@@ -236,6 +248,11 @@ func (m *TransactionLogValuePartitionsSchema) AppendTo(dst []byte, version int16
 	tags := len(m.unknown)
 	dst = binary.AppendUvarint(dst, uint64(tags))
 	return appendRawTags(dst, m.unknown)
+}
+
+func (m *TransactionLogValuePartitionsSchema) longestString() (n int) {
+	n = max(n, len(m.Topic))
+	return n
 }
 
 func (m *TransactionLogValuePartitionsSchema) AppendJSON(dst []byte, version int16) []byte {

@@ -127,8 +127,6 @@ func (q *end) judgeBumping(t *transaction) verdict {
 	overflow := after && q.identity.id == t.previousProducerID && q.epoch == lastEpoch && t.epoch == 0 && q.identity.id != t.producerID
 	repeats := overflow || after && q.identity.id == t.producerID && t.epoch == q.epoch+1 && q.epoch >= 0
 	switch {
-	case t.state.deciding() && repeats && q.commit != (t.state == PrepareCommit):
-		return verdict{refuse: kerr.InvalidTxnState}
 	case t.state.deciding():
 		return verdict{refuse: kerr.ConcurrentTransactions}
 	case q.identity.id != t.producerID && !overflow:

@@ -3,6 +3,7 @@ package txn
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -80,8 +81,13 @@ func (s *Service) writeMarkers(x ending) bool {
 	}
 }
 
-// writeMarker writes one marker.
-func (s *Service) writeMarker(tp record.TopicPartition, m coord.Marker) error {
+// writeMarker writes one marker. A panic is a failure like any other: it holds up this transaction alone.
+func (s *Service) writeMarker(tp record.TopicPartition, m coord.Marker) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w: %v", coord.ErrBug, p)
+		}
+	}()
 	if tp.Topic == s.o.OffsetsTopic {
 		return s.o.AppendToGroups(tp.Partition, m)
 	}

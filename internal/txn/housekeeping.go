@@ -48,7 +48,7 @@ func (m *machine) expireIDs() coord.Result {
 	slices.Sort(ids)
 	records := make([]coord.Record, len(ids))
 	for i, id := range ids {
-		records[i] = coord.Record{Key: keyOf(id)}
+		records[i] = coord.Tombstone(keyOf(id))
 	}
 	return coord.Result{Records: records, Divisible: true, Done: func(err error) coord.Result {
 		if err != nil {

@@ -55,8 +55,8 @@ func newMachine(e *env, shard int32, epoch record.LeaderEpoch, timers *coord.Tim
 
 func (m *machine) nowMs() int64 { return m.env.now().UnixMilli() }
 
-// Replay applies one record. Record types that are not known are left alone; a value that cannot be read is an error:
-// to go on without it would break a transaction.
+// Replay applies one record. Record types that are not known are left alone; a value that cannot be read is an error,
+// see coord.Machine.
 func (m *machine) Replay(r coord.Replayed) error {
 	key, err := stored.DecodeKey(r.Key, stored.NewTxnKey)
 	if errors.Is(err, stored.ErrUnknownRecord) {

@@ -14,8 +14,8 @@ import (
 const recordType = 0
 
 // keyOf is the key of a transactional id.
-func keyOf(id string) []byte {
-	return stored.AppendKey(nil, &stored.TransactionLogKey{TransactionalID: id})
+func keyOf(id string) stored.Message {
+	return &stored.TransactionLogKey{TransactionalID: id}
 }
 
 // recordOf is the record of a transactional id in a value version, 0 or 1.
@@ -29,7 +29,7 @@ func recordOf(t *transaction, version int16) coord.Record {
 	if t.state == Empty {
 		v.TransactionPartitions = nil // null: the others have a list, if only an empty one
 	}
-	return coord.Record{Key: keyOf(t.id), Value: stored.AppendValue(nil, &v, version)}
+	return coord.NewRecord(keyOf(t.id), &v, version)
 }
 
 // topicsOf groups partitions, which are in order, by topic.

@@ -304,3 +304,16 @@ func TestRecordVersions(t *testing.T) {
 		}
 	}
 }
+
+// While markers are written Apache Kafka looks at nothing else, not even at an end with the other result.
+func TestTheOtherEndWhileMarkersAreWritten(t *testing.T) {
+	ending := transaction{producerID: 7, epoch: 4, state: PrepareCommit, version: txnVersionBumps}
+	abort := end{identity: identity{7, 3}, bumps: true}
+	if got := abort.judge(&ending).refuse; got != kerr.ConcurrentTransactions {
+		t.Errorf("while they are written: %v", got)
+	}
+	ending.state = CompleteCommit
+	if got := abort.judge(&ending).refuse; got != kerr.InvalidTxnState {
+		t.Errorf("afterwards: %v", got)
+	}
+}

@@ -136,7 +136,13 @@ func (s *Service) withSpareID(ask func(spare record.ProducerID) outcome) outcome
 // answer is where one request waits for its response. Its shard gives it, once.
 type answer[T any] struct{ c chan T }
 
-func (a *answer[T]) give(v T) { a.c <- v }
+// give answers the request. The first answer counts.
+func (a *answer[T]) give(v T) {
+	select {
+	case a.c <- v:
+	default:
+	}
+}
 
 // ask runs an operation on the shard of a transactional id and waits for its answer. run gives the answer, exactly
 // once; failed makes one out of why there is none.

@@ -165,7 +165,7 @@ func TestTheNumberOfOffsetsPartitionsIsTold(t *testing.T) {
 			most = max(most, n)
 			key := &stored.OffsetCommitKey{Group: group, Topic: "t"}
 			b := record.NewBuilder(record.BuilderOptions{})
-			b.Append(1, stored.AppendKey(nil, key), stored.AppendValue(nil, &stored.OffsetCommitValue{}, 3), nil)
+			b.Append(1, encoded(stored.AppendKey(nil, key)), encoded(stored.AppendValue(nil, &stored.OffsetCommitValue{}, 3)), nil)
 			testarchive.Put(t, mem, filepath.Join(dir, fmt.Sprintf("%s-%d", offsetsTopic, n), "00000000000000000000.log"), b.Build())
 		}
 		x, _ := topic(t, plan(t, options(mem, dir)), offsetsTopic)
@@ -263,4 +263,11 @@ func TestApply(t *testing.T) {
 	if image.Topics.ByName("first").ID == (record.UUID{}) {
 		t.Error("no id")
 	}
+}
+
+func encoded(b []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return b
 }

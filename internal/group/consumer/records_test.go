@@ -82,7 +82,9 @@ func rewrite(c *Change, key stored.Message, tombstone bool) {
 // Damaged and unknown records are errors, orphans are none, and the obsolete record of a group goes when it changes.
 func TestApplyOddRecords(t *testing.T) {
 	g := New("g")
-	apply := func(key stored.Message, value []byte) error { return g.Apply(stored.AppendKey(nil, key), value) }
+	apply := func(key stored.Message, value []byte) error {
+		return g.Apply(encoded(stored.AppendKey(nil, key)), value)
+	}
 	for name, key := range map[string]stored.Message{
 		"group": &stored.ConsumerGroupMetadataKey{}, "member": &stored.ConsumerGroupMemberMetadataKey{},
 		"target": &stored.ConsumerGroupTargetAssignmentMetadataKey{}, "target of a member": &stored.ConsumerGroupTargetAssignmentMemberKey{},
@@ -102,7 +104,7 @@ func TestApplyOddRecords(t *testing.T) {
 		t.Errorf("a tombstone about nobody: %v, %v", err, g.Members)
 	}
 	v := stored.NewConsumerGroupPartitionMetadataValue()
-	if err := apply(&stored.ConsumerGroupPartitionMetadataKey{GroupID: "g"}, stored.AppendValue(nil, &v, 0)); err != nil {
+	if err := apply(&stored.ConsumerGroupPartitionMetadataKey{GroupID: "g"}, encoded(stored.AppendValue(nil, &v, 0))); err != nil {
 		t.Fatal(err)
 	}
 	c := Begin(g)
@@ -110,4 +112,11 @@ func TestApplyOddRecords(t *testing.T) {
 	if len(c.Records) != 2 || c.Records[1].Value != nil || c.Group.outdated {
 		t.Errorf("the obsolete record stays: %v", c.Records)
 	}
+}
+
+func encoded(b []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return b
 }

@@ -2,7 +2,6 @@ package modern
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/samsalog/samsa/internal/coord"
 	"github.com/samsalog/samsa/internal/stored"
@@ -30,19 +29,17 @@ type Draft[G Group[G]] struct {
 	Records []coord.Record
 }
 
-// Write adds a record, and applies it to the copy (MODERN-1). A nil value makes a tombstone.
+// Write adds a record, and applies it to the copy (MODERN-1). A nil value makes a tombstone. A record that cannot be
+// encoded or applied carries its error, so that nothing of the draft is written.
 func (d *Draft[G]) Write(key, value stored.Message) {
 	if d.Records == nil {
 		d.Group = d.Group.Clone()
 	}
-	r := coord.Record{Key: stored.AppendKey(nil, key)}
-	if value != nil {
-		r.Value = stored.AppendValue(nil, value, valueVersion)
+	r := coord.NewRecord(key, value, valueVersion)
+	if r.Err == nil {
+		r.Err = d.Group.Apply(r.Key, r.Value)
 	}
 	d.Records = append(d.Records, r)
-	if err := d.Group.Apply(r.Key, r.Value); err != nil {
-		panic(fmt.Sprintf("modern: BUG: a record of type %d that was just made cannot be read: %v", key.APIKey(), err))
-	}
 }
 
 // Decode reads the value of a record whose key is of a type.

@@ -54,17 +54,15 @@ func TestDraft(t *testing.T) {
 	if g.epoch != 6 {
 		t.Errorf("applied: %v", g)
 	}
-	defer func() {
-		if x, _ := recover().(string); !strings.Contains(x, "BUG") {
-			t.Errorf("a record that cannot be read back: %q", x)
-		}
-	}()
-	d.Write(key, &stored.ShareGroupMetadataValue{Epoch: 1 << 20})
 	d.Write(key, &stored.GroupMetadataKey{})
+	d.Write(&stored.ConsumerGroupMetadataKey{GroupID: strings.Repeat("g", 40_000)}, &stored.ConsumerGroupMetadataValue{Epoch: 7})
+	if d.Records[3].Err == nil || !errors.Is(d.Records[4].Err, stored.ErrTooLong) || d.Group.epoch != 0 {
+		t.Errorf("records that cannot be read back or encoded: %v; %v; drafted %v", d.Records[3].Err, d.Records[4].Err, d.Group)
+	}
 }
 
 func TestDecode(t *testing.T) {
-	value := stored.AppendValue(nil, &stored.ConsumerGroupMetadataValue{Epoch: 7}, 0)
+	value := encoded(stored.AppendValue(nil, &stored.ConsumerGroupMetadataValue{Epoch: 7}, 0))
 	if _, err := Decode[*stored.ShareGroupMetadataValue](value, 3); !errors.Is(err, errValueType) {
 		t.Errorf("a value of another type: %v", err)
 	}
@@ -162,4 +160,11 @@ func TestProgress(t *testing.T) {
 	if p.AssignmentEpoch != -1 || p.AssignmentMs != 0 {
 		t.Errorf("without an assignment: %+v", p)
 	}
+}
+
+func encoded(b []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return b
 }

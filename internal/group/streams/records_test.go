@@ -112,7 +112,9 @@ func rewrite(c *Change, key stored.Message) {
 // Damaged and unknown records are errors, orphans are none.
 func TestApplyOddRecords(t *testing.T) {
 	g := New("g")
-	apply := func(key stored.Message, value []byte) error { return g.Apply(stored.AppendKey(nil, key), value) }
+	apply := func(key stored.Message, value []byte) error {
+		return g.Apply(encoded(stored.AppendKey(nil, key)), value)
+	}
 	keys := map[string]stored.Message{
 		"group": &stored.StreamsGroupMetadataKey{}, "member": &stored.StreamsGroupMemberMetadataKey{MemberID: "m"},
 		"target": &stored.StreamsGroupTargetAssignmentMetadataKey{}, "target of a member": &stored.StreamsGroupTargetAssignmentMemberKey{MemberID: "m"},
@@ -134,7 +136,7 @@ func TestApplyOddRecords(t *testing.T) {
 	}
 	twice := stored.NewStreamsGroupTopologyValue()
 	twice.Subtopologies = []storedSubtopology{{SubtopologyID: "0"}, {SubtopologyID: "0"}}
-	if err := apply(&stored.StreamsGroupTopologyKey{}, stored.AppendValue(nil, &twice, 0)); err == nil {
+	if err := apply(&stored.StreamsGroupTopologyKey{}, encoded(stored.AppendValue(nil, &twice, 0))); err == nil {
 		t.Error("two subtopologies of one id are no error")
 	}
 }
@@ -146,11 +148,18 @@ func TestTasksWithoutEpochs(t *testing.T) {
 	v.ActiveTasks = []storedCurrent{{SubtopologyID: "0", Partitions: []int32{1, 2}}}
 	v.StandbyTasks = []storedCurrent{{SubtopologyID: "0", Partitions: []int32{3}}}
 	g := New("g")
-	if err := g.Apply(stored.AppendKey(nil, &stored.StreamsGroupCurrentMemberAssignmentKey{GroupID: "g", MemberID: "m"}), stored.AppendValue(nil, &v, 0)); err != nil {
+	if err := g.Apply(encoded(stored.AppendKey(nil, &stored.StreamsGroupCurrentMemberAssignmentKey{GroupID: "g", MemberID: "m"})), encoded(stored.AppendValue(nil, &v, 0))); err != nil {
 		t.Fatal(err)
 	}
 	want := Assignment{{Active, task{"0", 1}}: 7, {Active, task{"0", 2}}: 7, {Standby, task{"0", 3}}: 0}
 	if m := g.Members["m"]; !m.Assigned.equal(want) {
 		t.Errorf("the member has %v, want %v", m.Assigned, want)
 	}
+}
+
+func encoded(b []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return b
 }

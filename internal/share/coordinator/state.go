@@ -95,15 +95,15 @@ func snapshotRecord(k Key, s *state) coord.Record {
 			FirstOffset: b.First, LastOffset: b.Last, DeliveryState: b.State, DeliveryCount: b.Count,
 		})
 	}
-	return coord.Record{Key: snapshotKey(k), Value: stored.AppendValue(nil, &v, valueVersion)}
+	return coord.NewRecord(snapshotKey(k), &v, valueVersion)
 }
 
-func snapshotKey(k Key) []byte {
-	return stored.AppendKey(nil, &stored.ShareSnapshotKey{GroupID: k.Group, TopicID: k.Topic, Partition: k.Partition})
+func snapshotKey(k Key) stored.Message {
+	return &stored.ShareSnapshotKey{GroupID: k.Group, TopicID: k.Topic, Partition: k.Partition}
 }
 
 // tombstone removes a share partition.
-func tombstone(k Key) coord.Record { return coord.Record{Key: snapshotKey(k)} }
+func tombstone(k Key) coord.Record { return coord.Tombstone(snapshotKey(k)) }
 
 // updateRecord holds what has changed since the snapshot of that epoch.
 func updateRecord(k Key, snapshotEpoch int32, u update) coord.Record {
@@ -114,6 +114,6 @@ func updateRecord(k Key, snapshotEpoch int32, u update) coord.Record {
 			FirstOffset: b.First, LastOffset: b.Last, DeliveryState: b.State, DeliveryCount: b.Count,
 		})
 	}
-	key := stored.AppendKey(nil, &stored.ShareUpdateKey{GroupID: k.Group, TopicID: k.Topic, Partition: k.Partition})
-	return coord.Record{Key: key, Value: stored.AppendValue(nil, &v, valueVersion)}
+	key := &stored.ShareUpdateKey{GroupID: k.Group, TopicID: k.Topic, Partition: k.Partition}
+	return coord.NewRecord(key, &v, valueVersion)
 }

@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// methods writes read, AppendTo and AppendJSON of st.
+// methods writes read, AppendTo, longestString and AppendJSON of st.
 func (e *emitter) methods(s *schema, st *structure) {
 	e.readMethod(s, st)
 	e.appendMethod(s, st)
+	e.longestMethod(st)
 	e.jsonMethod(s, st)
 }
 
