@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"os"
 	"reflect"
+	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -61,6 +63,18 @@ func (c *client) ask(q question, wait time.Duration) (kmsg.Response, error) {
 	return resp, nil
 }
 
+// must asks questions that are answered as they want, by default without an error, and returns the last answer.
+func (c *client) must(t *testing.T, lines string) (resp kmsg.Response) {
+	t.Helper()
+	for _, q := range parseQuestions(t, lines) {
+		var err error
+		if resp, err = c.ask(q, patience); outcome(resp) != cmp.Or(q.Want, "ok") {
+			t.Fatalf("%s, %v: %.300s", outcome(resp), err, q)
+		}
+	}
+	return resp
+}
+
 func (c *client) exchange(frame []byte, wait time.Duration) ([]byte, error) {
 	if c.nc == nil {
 		nc, err := net.DialTimeout("tcp", c.addr, patience)
@@ -104,7 +118,7 @@ func read(body []byte, resp kmsg.Response) error {
 	if err := resp.ReadFrom(body); err != nil {
 		return err
 	}
-	if len(body) > 0 && reflect.New(reflect.TypeOf(resp).Elem()).Interface().(kmsg.Response) != nil {
+	if len(body) > 0 {
 		shorter := reflect.New(reflect.TypeOf(resp).Elem()).Interface().(kmsg.Response)
 		shorter.SetVersion(resp.GetVersion())
 		if shorter.ReadFrom(body[:len(body)-1]) == nil {

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"encoding/hex"
+	"encoding/json"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -86,6 +87,12 @@ func (d drawer) story(s spot) []question {
 		out[at].Ask = nil // everything is drawn
 	}
 	out[at] = d.odd(s, out[at])
+	if d.IntN(20) == 0 {
+		client := d.text()
+		for i := range out {
+			out[i].Client = client
+		}
+	}
 	return out
 }
 
@@ -311,7 +318,7 @@ func (d drawer) list(s spot, ordinary any) any {
 	return map[string]any{"repeat": numbered(list[0]), "times": times}
 }
 
-// numbered gives the texts of an element its number, so that no two are equal.
+// numbered gives the texts and numbers of an element its number, so that no two are equal.
 func numbered(x any) any {
 	switch x := x.(type) {
 	case string:
@@ -319,6 +326,8 @@ func numbered(x any) any {
 			return x
 		}
 		return x + "%d"
+	case int, json.Number:
+		return "%d"
 	case map[string]any:
 		out := map[string]any{}
 		for k, v := range x {

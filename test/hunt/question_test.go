@@ -23,6 +23,8 @@ type question struct {
 	Ask     map[string]any `json:"ask,omitempty"`
 	Patch   []patch        `json:"patch,omitempty"`
 	Cut     int            `json:"cut,omitempty"`
+	Client  any            `json:"client,omitempty"`
+	Want    string         `json:"want,omitempty"`
 }
 
 type patch struct {
@@ -73,7 +75,12 @@ func (q question) frame(known answers, correlation int32) (frame []byte, answer 
 	w := writer{known: known}
 	w.structure(reflect.ValueOf(req).Elem(), q.Ask)
 	req.SetVersion(q.Version)
-	head := kmsg.NewRequestFormatter(kmsg.FormatterClientID("hunt")).AppendRequest(nil, emptyBody{req}, correlation)
+	id := "hunt"
+	if q.Client != nil {
+		b := w.bytes(q.Client)
+		id = string(b[:min(len(b), longest)])
+	}
+	head := kmsg.NewRequestFormatter(kmsg.FormatterClientID(id)).AppendRequest(nil, emptyBody{req}, correlation)
 	body := w.unfold(req.AppendTo(nil), req.IsFlexible())
 	frame = append(head, body...)
 	for _, p := range q.Patch {
@@ -158,6 +165,9 @@ func (w *writer) value(v reflect.Value, x any) {
 	case reflect.Float64:
 		v.SetFloat(float64(number(x)))
 	default:
+		if x == "%d" {
+			x = w.index
+		}
 		setNumber(v, number(x))
 	}
 }
@@ -195,8 +205,11 @@ func (w *writer) list(v reflect.Value, x any) {
 		return
 	}
 	v.Set(reflect.MakeSlice(v.Type(), times, times))
+	_, repeated := x.(map[string]any)
 	for i := range times {
-		w.index = i
+		if repeated {
+			w.index = i
+		}
 		w.value(v.Index(i), each(i))
 	}
 }
@@ -222,6 +235,12 @@ func (w *writer) bytes(x any) []byte {
 		return []byte(strings.ReplaceAll(x, "%d", fmt.Sprint(w.index)))
 	case []byte:
 		return x
+	case []any:
+		var all []byte
+		for _, piece := range x {
+			all = append(all, w.bytes(piece)...)
+		}
+		return all
 	case map[string]any:
 		switch {
 		case x["hex"] != nil:
@@ -326,7 +345,7 @@ func (a answers) learn(v reflect.Value) {
 			switch {
 			case f.CanInt():
 				a[name] = f.Int()
-			case f.Kind() == reflect.String && f.Len() <= plainBytes:
+			case f.Kind() == reflect.String:
 				a[name] = []byte(f.String())
 			case f.Kind() == reflect.Array:
 				a[name] = append([]byte(nil), f.Slice(0, f.Len()).Bytes()...)

@@ -80,6 +80,8 @@ func (h *hunter) play(t *testing.T, questions []question) (int, *fault) {
 			return i + 1, faultOf("answer of "+q.API, err)
 		case err != nil && !errors.Is(err, errNoAnswer):
 			t.Fatal(err)
+		case q.Want != "" && q.Want != outcome(resp):
+			return i + 1, &fault{"outcome of " + q.API, fmt.Sprintf("%s, want %s", outcome(resp), q.Want)}
 		}
 		if (i+1)%batch != 0 && i+1 != len(questions) {
 			continue
@@ -250,6 +252,9 @@ func draw(t *testing.T, seed uint64, listed []spot, n, many int) []question {
 	for i := range n {
 		if i%100 == 99 {
 			out = append(out, d.stories[0]...) // its topics may be gone
+		}
+		if i%5 == 4 {
+			out = append(out, d.setting()...)
 		}
 		out = append(out, d.story(listed[order[(seed*uint64(n)+uint64(i))%uint64(len(listed))]])...)
 	}

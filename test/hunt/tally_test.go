@@ -130,3 +130,18 @@ func (t *tally) String() string {
 	}
 	return b.String()
 }
+
+// outcome is "closed", "ok" or the name of an error in an answer.
+func outcome(resp kmsg.Response) string {
+	if resp == nil {
+		return "closed"
+	}
+	codes := map[int16]bool{}
+	errorCodes(reflect.ValueOf(resp), codes)
+	for _, code := range slices.Sorted(maps.Keys(codes)) {
+		if code != 0 {
+			return kerr.TypedErrorForCode(code).Message
+		}
+	}
+	return "ok"
+}
