@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
@@ -37,6 +38,20 @@ type Replayed struct {
 	Key        []byte
 	// Value is nil for a tombstone.
 	Value []byte
+
+	made objects
+}
+
+// Decode returns the record's key and value, nil for a tombstone: those that the machine made if it has just written the record,
+// else what the bytes say. newKey and newValue are those of the topic, such as stored.NewTxnKey.
+func (r Replayed) Decode(newKey, newValue func(int16) stored.Message) (key, value stored.Message, err error) {
+	if r.made.key != nil {
+		return r.made.key, r.made.value, nil
+	}
+	if key, err = stored.DecodeKey(r.Key, newKey); err == nil && r.Value != nil {
+		value, _, err = stored.DecodeValue(r.Value, key.APIKey(), newValue)
+	}
+	return key, value, err
 }
 
 // Result is what an operation leaves to be done.

@@ -9,13 +9,20 @@ type Record struct {
 	Value []byte
 	// Err is why it could not be encoded. Nothing of a Result with such a record is written, and its Done gets the error.
 	Err error
+
+	made objects
 }
 
-// NewRecord encodes a key and its value in a version; a nil value makes a tombstone.
+// objects are what a record was encoded from; zero for one that was read.
+type objects struct{ key, value stored.Message }
+
+// NewRecord encodes a key and its value in a version; a nil value makes a tombstone. The machine gets both back when the
+// record is written, so nobody may change them any more.
 func NewRecord(key, value stored.Message, version int16) Record {
 	r := Tombstone(key)
 	if r.Err == nil && value != nil {
 		r.Value, r.Err = stored.AppendValue(nil, value, version)
+		r.made.value = value
 	}
 	return r
 }
@@ -23,7 +30,7 @@ func NewRecord(key, value stored.Message, version int16) Record {
 // Tombstone is the record that removes a key.
 func Tombstone(key stored.Message) Record {
 	b, err := stored.AppendKey(nil, key)
-	return Record{Key: b, Err: err}
+	return Record{Key: b, Err: err, made: objects{key: key}}
 }
 
 // encodingError is that of the first record that has one.

@@ -213,7 +213,7 @@ func (s *shard[M]) apply(b batch, first record.Offset) {
 		}
 		for _, x := range r.Records {
 			if !r.Applied {
-				err := s.replay(Replayed{Offset: at, ProducerID: id, Key: x.Key, Value: x.Value})
+				err := s.replay(Replayed{Offset: at, ProducerID: id, Key: x.Key, Value: x.Value, made: x.made})
 				if err != nil { // a machine that does not understand what it wrote itself
 					s.o.Logger.Error("a coordinator cannot apply its own record", "topic", s.o.Topic, "partition", s.partition, "offset", at, "err", err)
 				}

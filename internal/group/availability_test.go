@@ -106,7 +106,7 @@ func TestAssignmentsWaitForTheirRecord(t *testing.T) {
 // peek is the state of a group, whether or not it is committed.
 func (h *host) peek(group string) State {
 	var s State
-	h.on(group, func(m *machine) { s = m.groups[group].state })
+	h.on(group, func(m *machine) { s = m.classicOf(group).state })
 	return s
 }
 

@@ -81,11 +81,6 @@ func newClassicGroup(id string, nowMs int64) *classicGroup {
 	}
 }
 
-// isSimple reports whether nothing is known of the group but its offsets: no record stands behind it.
-func (g *classicGroup) isSimple() bool {
-	return g.state == Empty && g.protocolType == "" && g.generation == 0 && len(g.members) == 0 && len(g.pending) == 0
-}
-
 func (g *classicGroup) usesConsumerProtocol() bool { return g.protocolType == consumerProtocolType }
 
 func (g *classicGroup) isLeader(id string) bool { return id != "" && id == g.leader }
@@ -115,7 +110,7 @@ func (g *classicGroup) add(m *member, a *joinAnswer) {
 	}
 	g.members = append(g.members, m)
 	g.byID[m.id] = m
-	g.count(m, +1)
+	g.countProtocols(m, +1)
 	g.await(m, a)
 	g.settle(m.id)
 }
@@ -147,7 +142,7 @@ func (g *classicGroup) remove(id string) {
 	if m := g.byID[id]; m != nil {
 		g.members = slices.DeleteFunc(g.members, func(x *member) bool { return x == m })
 		delete(g.byID, id)
-		g.count(m, -1)
+		g.countProtocols(m, -1)
 		if m.join != nil {
 			g.awaitingJoin--
 		}
@@ -175,8 +170,8 @@ func (g *classicGroup) settle(id string) {
 	}
 }
 
-// count adds by to the counts of the protocols that m lists.
-func (g *classicGroup) count(m *member, by int) {
+// countProtocols adds by to the counts of the protocols that m lists.
+func (g *classicGroup) countProtocols(m *member, by int) {
 	counted := make(map[string]bool, len(m.protocols))
 	for _, p := range m.protocols {
 		if !counted[p.name] {
@@ -191,9 +186,9 @@ func (g *classicGroup) count(m *member, by int) {
 
 // update takes over what a member says of itself when it joins again.
 func (g *classicGroup) update(m *member, protocols []protocol, rebalanceTimeoutMs, sessionTimeoutMs int32, a *joinAnswer) {
-	g.count(m, -1)
+	g.countProtocols(m, -1)
 	m.protocols = protocols
-	g.count(m, +1)
+	g.countProtocols(m, +1)
 	m.rebalanceTimeoutMs, m.sessionTimeoutMs = rebalanceTimeoutMs, sessionTimeoutMs
 	g.await(m, a)
 }
@@ -348,8 +343,8 @@ func (g *classicGroup) computeSubscribed() {
 	g.subscribed = all
 }
 
-// isSubscribed reports whether a topic is read by the members, as far as is known.
-func (g *classicGroup) isSubscribed(topic string) bool {
+// IsSubscribed reports whether a topic is read by the members, as far as is known.
+func (g *classicGroup) IsSubscribed(topic string) bool {
 	if g.subscribed == nil {
 		return g.usesConsumerProtocol()
 	}

@@ -55,10 +55,10 @@ func (m *machine) joinedConsumers(g *consumerGroup, j *joining, x *consumer.Memb
 	r := joinFailed(x.ID, 0)
 	r.Generation, r.ProtocolType, r.Protocol = x.Epoch, kmsg.StringPtr(consumerProtocolType), kmsg.StringPtr(x.Protocol())
 	j.answer.give(r)
-	if m.consumerOf(g.ID) != g || g.Members[x.ID] == nil {
+	if m.consumerOf(g.ID) != g || g.Members.Get(x.ID) == nil {
 		return coord.None()
 	}
-	m.watchMember(g, g.Members[x.ID])
+	m.watchMember(g, g.Members.Get(x.ID))
 	t := clocksOf(g.members, x.ID)
 	t.join.Stop()
 	m.removeAfter(g, x.ID, &t.sync, millis(j.rebalanceTimeoutMs), "it did not ask for its assignment in time")

@@ -3,78 +3,60 @@ package group
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/samsalog/samsa/internal/coord"
 	"github.com/samsalog/samsa/internal/group/consumer"
-	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/group/modern"
 )
 
 // consumerGroup is a group of the consumer protocol with what keeps its members' time.
 type consumerGroup struct {
 	*consumer.Group
-	// refresh is set when topics that the members read may have changed.
-	refresh bool
-	members map[string]*clocks[*consumer.Member]
+	watched[*consumer.Member]
 	// resolve looks up the members' regular expressions again.
 	resolve *coord.Timer
 }
 
-// consumerOf is the consumer group of an id; nil if it belongs to another kind of group or to nobody.
-func (m *machine) consumerOf(id string) *consumerGroup {
-	if m.groups[id] != nil {
-		return nil
-	}
-	return m.consumers[id]
+func newConsumerGroup(id string) *consumerGroup {
+	return &consumerGroup{Group: consumer.New(id), watched: newWatched[*consumer.Member]()}
 }
 
-// replayConsumer applies a record of a consumer group.
-func (m *machine) replayConsumer(id string, r coord.Replayed) error {
-	g := m.consumers[id]
-	if g == nil {
-		if r.Value == nil {
-			return nil
-		}
-		g = &consumerGroup{Group: consumer.New(id), refresh: true, members: map[string]*clocks[*consumer.Member]{}}
-		m.consumers[id] = g
-		m.env.counters.consumerGroups.Add(1)
-		m.giveWay(id, consumerKind)
-	}
-	before := g.Epoch
-	if err := g.Apply(r.Key, r.Value); err != nil {
-		return err
-	}
-	if g.Epoch > before {
-		m.env.counters.consumerRebalances.Add(1)
-	}
-	if g.Dead {
-		m.dropConsumer(g)
-		return nil
-	}
-	stopGone(g.members, g.Members)
-	return nil
+func (g *consumerGroup) kind() kind                    { return consumerKind }
+func (g *consumerGroup) summary() (string, string)     { return consumerKind.String(), g.State() }
+func (g *consumerGroup) isEmpty() bool                 { return g.Members.Len() == 0 }
+func (g *consumerGroup) expires() bool                 { return g.isEmpty() }
+func (g *consumerGroup) count(c *counters, by int64)   { c.modern[consumerKind].count(g.isEmpty(), by) }
+func (g *consumerGroup) mayDeleteOffsets() *kerr.Error { return nil }
+
+func (g *consumerGroup) mayFetch(f fetching) *kerr.Error {
+	return modern.MayFetch(g.Members, f.memberID, f.memberEpoch)
 }
 
-// dropConsumer forgets a consumer group; nil is none.
-func (m *machine) dropConsumer(g *consumerGroup) {
-	if g == nil || m.consumers[g.ID] != g {
-		return
+func (g *consumerGroup) acceptCommit(_ *machine, c committing) *kerr.Error {
+	return modern.MayCommit(g.Members, c.who(), func(x *consumer.Member) bool {
+		return c.all(func(t commitTopic, partition int32) bool { return x.HeldSince(c.Generation, t.id, partition) })
+	})
+}
+
+func (g *consumerGroup) start(m *machine) {
+	for _, x := range g.Members.All() {
+		m.watchMember(g, x)
 	}
-	delete(m.consumers, g.ID)
-	m.env.counters.consumerGroups.Add(-1)
+	if g.HasExpressions() {
+		m.resolveIn(g, 0)
+	}
+}
+
+func (g *consumerGroup) stop(*machine) {
 	g.resolve.Stop()
-	for _, t := range g.members {
-		t.stop()
-	}
+	g.stopClocks()
 }
 
-// startConsumers starts the clocks of the groups that were read.
-func (m *machine) startConsumers() {
-	for _, g := range m.consumers {
-		for _, x := range g.Members {
-			m.watchMember(g, x)
-		}
-		if g.HasExpressions() {
-			m.resolveIn(g, 0)
-		}
+func (g *consumerGroup) noteTopics(m *machine, names map[string]struct{}, listChanged bool) {
+	g.refresh = g.refresh || g.ReadsAny(names)
+	if listChanged && g.HasExpressions() {
+		m.resolveIn(g, resolveDelay)
 	}
 }
 
@@ -131,7 +113,7 @@ func (m *machine) watchMember(g *consumerGroup, x *consumer.Member) {
 // removeAfter winds a timer that removes a member.
 func (m *machine) removeAfter(g *consumerGroup, member string, at **coord.Timer, d time.Duration, reason string) {
 	m.wind(at, d, func() coord.Result {
-		x := g.Members[member]
+		x := g.Members.Get(member)
 		if m.consumerOf(g.ID) != g || x == nil {
 			return coord.None()
 		}
@@ -148,7 +130,7 @@ func (m *machine) removeConsumers(g *consumerGroup, done func(error), members ..
 			if err != nil {
 				m.env.logger.Warn("cannot record that group members have gone, they are watched again", "group", g.ID, "err", err)
 				for _, x := range members {
-					if m.consumers[g.ID] == g && g.Members[x.ID] != nil {
+					if m.consumerOf(g.ID) == g && g.Members.Get(x.ID) != nil {
 						m.watchMember(g, x)
 					}
 				}
@@ -190,47 +172,4 @@ func (m *machine) resolveExpressions(g *consumerGroup) coord.Result {
 		}
 		return coord.None()
 	}}
-}
-
-// topicsChanged tells the groups that read them of new, grown and deleted topics.
-func (s *Service) topicsChanged(d *metadata.Delta) {
-	if s.env.counters.consumerGroups.Load() == 0 && s.env.counters.streamsGroups.Load() == 0 && s.env.counters.shareGroups.Load() == 0 {
-		return // groups that are read later look for themselves
-	}
-	names := map[string]struct{}{}
-	for _, t := range d.CreatedTopics {
-		names[t.Name] = struct{}{}
-	}
-	for _, t := range d.DeletedTopics {
-		names[t.Name] = struct{}{}
-	}
-	listChanged := len(names) > 0
-	for _, p := range d.ChangedPartitions {
-		names[p.Topic] = struct{}{}
-	}
-	if len(names) == 0 {
-		return
-	}
-	for _, p := range s.runtime.Partitions() {
-		// A shard that is gone has nothing to look at.
-		_ = s.runtime.Submit(p, coord.Op[*machine]{Patient: true, Shares: true, Run: func(m *machine) coord.Result {
-			m.noteTopics(names, listChanged)
-			return coord.None()
-		}})
-	}
-}
-
-func (m *machine) noteTopics(names map[string]struct{}, listChanged bool) {
-	for _, g := range m.consumers {
-		g.refresh = g.refresh || g.ReadsAny(names)
-		if listChanged && g.HasExpressions() {
-			m.resolveIn(g, resolveDelay)
-		}
-	}
-	for _, g := range m.streams {
-		g.refresh = g.refresh || g.NeedsAny(names)
-	}
-	for _, g := range m.shares {
-		g.refresh = g.refresh || g.ReadsAny(names)
-	}
 }

@@ -98,7 +98,7 @@ func (m *machine) consumerHeartbeat(c Caller, req *beatRequest, a *answer[*beatR
 	if g != nil {
 		g.refresh = false
 	}
-	m.sendAway(m.groups[req.Group])
+	m.sendAway(m.classicOf(req.Group))
 	group := strings.Clone(req.Group)
 	return coord.Result{Records: append(before, change.Records...), Done: func(err error) coord.Result {
 		if err != nil {
@@ -119,11 +119,11 @@ func (m *machine) consumerHeartbeat(c Caller, req *beatRequest, a *answer[*beatR
 // that may change over.
 func (m *machine) consumerToBeat(req *beatRequest) ([]coord.Record, *consumer.Change, *kerr.Error) {
 	joins := req.MemberEpoch == modern.Join
-	old := m.groups[req.Group]
+	old := m.classicOf(req.Group)
 	switch g := m.consumerOf(req.Group); {
 	case g != nil:
 		return nil, consumer.Begin(g.Group), nil
-	case !joins, m.shareOf(req.Group) != nil, m.streamsOf(req.Group) != nil:
+	case !joins, old == nil && m.taken(req.Group):
 		return nil, nil, kerr.GroupIDNotFound
 	case old == nil:
 		return nil, consumer.Begin(consumer.New(req.Group)), nil
@@ -155,9 +155,14 @@ func (m *machine) beaten(group, id string) {
 	if g == nil {
 		return
 	}
-	for other, x := range g.Members {
-		if other == id || g.members[other] == nil {
-			m.watchMember(g, x)
+	if x := g.Members.Get(id); x != nil {
+		m.watchMember(g, x)
+	}
+	if len(g.members) < g.Members.Len() {
+		for other, x := range g.Members.All() {
+			if g.members[other] == nil {
+				m.watchMember(g, x)
+			}
 		}
 	}
 	if g.Unresolved() {
@@ -207,7 +212,7 @@ func (m *machine) consumerLeave(req *beatRequest, a *answer[*beatResponse]) coor
 	c := consumer.Begin(g.Group)
 	c.Away(x)
 	return coord.Result{Records: c.Records, Done: func(err error) coord.Result {
-		if err == nil && m.consumers[g.ID] == g && g.Members[x.ID] != nil {
+		if err == nil && m.consumerOf(g.ID) == g && g.Members.Get(x.ID) != nil {
 			clocksOf(g.members, x.ID).rebalance.Stop()
 		}
 		done(err)

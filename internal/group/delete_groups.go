@@ -69,12 +69,12 @@ func (s *Service) deleteGroup(ctx context.Context, id string) int16 {
 
 // deleteGroup removes a group without members and its offsets, those of open transactions included.
 func (m *machine) deleteGroup(id string, statesAreGone bool, a *answer[deletion]) coord.Result {
-	g, h, k, x := m.groups[id], m.shareOf(id), m.consumerOf(id), m.streamsOf(id)
+	g, h := m.groups[id], m.shareOf(id)
 	switch {
-	case g == nil && h == nil && k == nil && x == nil:
+	case g == nil:
 		a.give(deletion{code: kerr.GroupIDNotFound.Code})
 		return coord.None()
-	case g != nil && g.state != Empty, h != nil && len(h.Members) > 0, k != nil && len(k.Members) > 0, x != nil && len(x.Members) > 0:
+	case !g.isEmpty():
 		a.give(deletion{code: kerr.NonEmptyGroup.Code})
 		return coord.None()
 	case h != nil && h.idle != nil:
@@ -94,16 +94,7 @@ func (m *machine) deleteGroup(id string, statesAreGone bool, a *answer[deletion]
 	}
 	records := m.tombstones(id)
 	deleted := len(records)
-	switch {
-	case h != nil:
-		records = append(records, h.Tombstones()...)
-	case k != nil:
-		records = append(records, k.Tombstones()...)
-	case x != nil:
-		records = append(records, x.Tombstones()...)
-	default:
-		records = append(records, groupTombstone(id))
-	}
+	records = append(records, g.Tombstones()...)
 	return coord.Result{Records: records, Divisible: true, Done: func(err error) coord.Result {
 		if err == nil {
 			m.env.counters.offsetDeletions.Add(int64(deleted))

@@ -48,7 +48,7 @@ func describeFailed(errorCode int16) describedGroup {
 // as long as there are any.
 func (m *machine) describe(id string, version int16) describedGroup {
 	d := kmsg.NewDescribeGroupsResponseGroup()
-	g := m.groups[id]
+	g := m.classicOf(id)
 	if g == nil {
 		d.State = Dead.String()
 		if version >= 6 {

@@ -6,10 +6,11 @@
 //
 // Service answers the group and offset requests in kmsg's terms; one file per request. machine is the state of
 // one partition of the offsets topic, a pure state machine: no socket, file or goroutine of its own, its time
-// and its timers come from internal/coord, which also reads and writes the partition. classicGroup is one group
+// and its timers come from internal/coord, which also reads and writes the partition. It has one map of groups, and asks
+// them what all kinds can answer through the interface group. classicGroup is one group
 // with its members; consumerGroup one of the consumer protocol, whose state and rules are in package consumer, with
 // the timers of its members; streamsGroup likewise one of the streams protocol, with package streams, and shareGroup a
-// share group, with package share; what these have in common is package modern, and clocks. offsets are the committed ones,
+// share group, with package share; what these have in common is package modern, and modernGroup. offsets are the committed ones,
 // and those of open transactions.
 //
 // # Data in and out

@@ -21,27 +21,15 @@ func (m *machine) scheduleExpiry() {
 // expire removes the offsets whose time is over, and empty groups that have none left.
 func (m *machine) expire() coord.Result {
 	var records []coord.Record
-	expired := 0
+	expired, keeps := 0, map[string]bool{}
 	for id := range m.offsets.groups() {
 		tombstones := m.expiredOffsets(id)
 		expired += len(tombstones)
 		records = append(records, tombstones...)
-		if len(tombstones) == len(m.tombstones(id)) && len(m.offsets.open[id]) == 0 {
-			records = append(records, m.groupTombstones(id)...)
-		}
+		keeps[id] = len(tombstones) < len(m.tombstones(id))
 	}
 	for id, g := range m.groups {
-		if m.offsets.stable[id] == nil && len(m.offsets.open[id]) == 0 && g.state == Empty && len(g.pending) == 0 {
-			records = append(records, groupTombstone(id))
-		}
-	}
-	for id, g := range m.consumers {
-		if m.offsets.stable[id] == nil && len(m.offsets.open[id]) == 0 && len(g.Members) == 0 {
-			records = append(records, g.Tombstones()...)
-		}
-	}
-	for id, g := range m.streams {
-		if m.offsets.stable[id] == nil && len(m.offsets.open[id]) == 0 && len(g.Members) == 0 {
+		if !keeps[id] && len(m.offsets.open[id]) == 0 && g.expires() {
 			records = append(records, g.Tombstones()...)
 		}
 	}
@@ -59,29 +47,6 @@ func (m *machine) expire() coord.Result {
 	}}
 }
 
-// groupTombstones remove a group that has lost its last offset, if it has no members.
-func (m *machine) groupTombstones(id string) []coord.Record {
-	if g := m.groups[id]; g != nil {
-		if g.state == Empty && len(g.pending) == 0 {
-			return []coord.Record{groupTombstone(id)}
-		}
-		return nil
-	}
-	if c := m.consumers[id]; c != nil {
-		if len(c.Members) > 0 {
-			return nil
-		}
-		return c.Tombstones()
-	}
-	if g := m.streams[id]; g != nil {
-		if len(g.Members) > 0 {
-			return nil
-		}
-		return g.Tombstones()
-	}
-	return nil
-}
-
 // expiredOffsets are the tombstones for the offsets of a group whose time is over (KIP-211):
 //   - a group with members keeps all, except consumers' offsets of topics that no member reads any more;
 //   - a group without keeps them from the moment it became empty;
@@ -89,29 +54,20 @@ func (m *machine) groupTombstones(id string) []coord.Record {
 //   - an expire timestamp that the client asked for is kept to, whatever the broker's retention;
 //   - nothing expires while a transaction may replace it.
 func (m *machine) expiredOffsets(id string) []coord.Record {
-	g, k, x := m.groups[id], m.consumerOf(id), m.streamsOf(id)
-	if g != nil && g.state != Empty && (g.state != Stable || g.subscribed == nil) {
-		return nil
+	g := m.groups[id]
+	if g == nil { // offsets that have outlived their group
+		g = newClassicGroup(id, 0)
 	}
 	var out []coord.Record
 	nowMs, retentionMs := m.nowMs(), m.env.settings().OffsetsRetention.Milliseconds()
 	m.offsets.stable.each(id, func(topic string, partition int32, c committed) {
-		switch {
-		case g != nil && g.isSubscribed(topic), k != nil && k.IsSubscribed(topic), x != nil && x.IsSubscribed(topic):
-		case m.offsets.isPending(id, topic, partition):
-		case c.expireMs >= 0 && nowMs >= c.expireMs, c.expireMs < 0 && nowMs-expiryBase(g, c) >= retentionMs:
+		switch sinceMs, running := g.retainedSince(c); {
+		case !running, g.IsSubscribed(topic), m.offsets.isPending(id, topic, partition):
+		case c.expireMs >= 0 && nowMs >= c.expireMs, c.expireMs < 0 && nowMs-sinceMs >= retentionMs:
 			out = append(out, offsetTombstone(id, topic, partition))
 		}
 	})
 	return out
-}
-
-// expiryBase is when the retention of an offset began.
-func expiryBase(g *classicGroup, c committed) int64 {
-	if g != nil && g.state == Empty && g.protocolType != "" && g.stateSinceMs >= 0 {
-		return g.stateSinceMs
-	}
-	return c.commitMs
 }
 
 // Publish follows the metadata (metadata.Publisher): offsets of deleted topics are removed. It does not wait.

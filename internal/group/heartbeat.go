@@ -32,7 +32,7 @@ func (m *machine) heartbeat(req *kmsg.HeartbeatRequest) *kerr.Error {
 	if k := m.consumerOf(req.Group); k != nil {
 		return m.beatConsumers(k, req)
 	}
-	g := m.groups[req.Group]
+	g := m.classicOf(req.Group)
 	if g == nil {
 		return kerr.UnknownMemberID
 	}

@@ -104,7 +104,7 @@ func (s *Service) watch(gone <-chan struct{}, j *joining) {
 		case <-gone:
 			// A refused operation leaves the id to its session timer.
 			_ = s.submit(j.group, coord.Op[*machine]{Run: func(m *machine) coord.Result {
-				if g := m.groups[j.group]; g != nil && g.pending[j.given] == j.pending {
+				if g := m.classicOf(j.group); g != nil && g.pending[j.given] == j.pending {
 					return m.removePending(g, j.given)
 				}
 				return coord.None()
@@ -120,7 +120,7 @@ func (s *Service) watch(gone <-chan struct{}, j *joining) {
 // Others may ask again with their id, so they stay, as in Kafka.
 func (s *Service) abandon(j *joining) {
 	_ = s.submit(j.group, coord.Op[*machine]{Run: func(m *machine) coord.Result {
-		g := m.groups[j.group]
+		g := m.classicOf(j.group)
 		if g == nil || j.given == "" || j.instance != nil {
 			return coord.None()
 		}

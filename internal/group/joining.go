@@ -10,63 +10,56 @@ import (
 // join takes a JoinGroup request (GroupMetadataManager.classicGroupJoin). Whatever it answers, a group that did
 // not exist exists afterwards if the request had no member id, and its first record is written.
 func (m *machine) join(j *joining) coord.Result {
-	if k := m.consumerOf(j.group); k != nil && len(k.Members) > 0 {
-		return m.joinConsumers(k, j)
+	if g := m.classicOf(j.group); g != nil {
+		return m.joinGroup(g, j)
 	}
-	g, dead, refused := m.groupToJoin(j)
-	if refused != nil {
-		j.answer.give(refused)
-		return coord.None()
+	if g := m.consumerOf(j.group); g != nil && !g.isEmpty() {
+		return m.joinConsumers(g, j)
 	}
-	if g == nil {
-		g = newClassicGroup(j.group, m.nowMs())
-		m.insert(g)
-		return m.joinNewGroup(g, j, dead)
-	}
-	return m.joinGroup(g, j)
-}
-
-// groupToJoin finds the group of a request; nil if it is to be made, with the tombstones of an empty group of
-// another kind that had the id. Groups of other kinds with members keep their id.
-func (m *machine) groupToJoin(j *joining) (*classicGroup, []coord.Record, *joinResponse) {
-	if g := m.groups[j.group]; g != nil {
-		return g, nil, nil
-	}
-	f, k, x := m.shares[j.group], m.consumers[j.group], m.streams[j.group]
-	switch {
-	case f != nil, x != nil && len(x.Members) > 0:
-		return nil, nil, joinFailed("", kerr.InconsistentGroupProtocol.Code)
+	switch old := m.groups[j.group]; {
+	case old != nil && !old.expires(): // only a group that would go by itself gives its id away
+		j.answer.give(joinFailed("", kerr.InconsistentGroupProtocol.Code))
 	case j.memberID != "":
-		return nil, nil, joinFailed(j.memberID, kerr.UnknownMemberID.Code)
-	case k != nil:
-		return nil, k.Tombstones(), nil
-	case x != nil:
-		return nil, x.Tombstones(), nil
+		j.answer.give(joinFailed(j.memberID, kerr.UnknownMemberID.Code))
+	default:
+		return m.joinNewGroup(j, old)
 	}
-	return nil, nil, nil
+	return coord.None()
 }
 
-// joinNewGroup joins a group that was just made. Its answer is held back until the group is written; if that
-// fails, the group has never been there.
-func (m *machine) joinNewGroup(g *classicGroup, j *joining, dead []coord.Record) coord.Result {
+// joinNewGroup makes a group, in the place of an empty one of another kind if old is not nil. The answer is held back until
+// the group is written; if that fails, the group has never been there.
+func (m *machine) joinNewGroup(j *joining, old group) coord.Result {
+	var dead []coord.Record
+	if old != nil {
+		dead = old.Tombstones()
+	}
+	g := newClassicGroup(j.group, m.nowMs())
+	m.insert(g.id, g)
 	j.answer.hold()
-	k, x := m.consumers[g.id], m.streams[g.id]
 	r := m.joinGroup(g, j)
 	r.Records = append(append(dead, newGroupRecord(g)), r.Records...)
 	r.Applied = true
 	return withAnswer(r, func(err error) {
-		switch {
-		case err != nil:
+		if err != nil {
 			m.env.logger.Warn("cannot record a new group", "group", g.id, "err", err)
-			m.discard(g, code(err))
+			g.answerAll(code(err))
+			m.takeBack(g, old)
 			j.answer.replace(joinFailed("", code(err)))
-		case k != nil && m.consumers[g.id] == k:
-			m.dropConsumer(k)
-		case x != nil && m.streams[g.id] == x:
-			m.dropStreams(x)
 		}
 		j.answer.release()
 	})
+}
+
+// takeBack returns the id of a group that could not be written to the one that had it; nil is none.
+func (m *machine) takeBack(g *classicGroup, old group) {
+	switch {
+	case m.classicOf(g.id) != g:
+	case old != nil:
+		m.insert(g.id, old)
+	default:
+		m.remove(g.id)
+	}
 }
 
 func (m *machine) joinGroup(g *classicGroup, j *joining) coord.Result {

@@ -8,7 +8,11 @@ const (
 	consumerKind
 	shareKind
 	streamsKind
+	numKinds
 )
+
+// String is what ListGroups calls the type of the group.
+func (k kind) String() string { return [...]string{"classic", "consumer", "share", "streams"}[k] }
 
 // kindOf says to which kind of group a record type belongs; classic for offsets, classic groups and types that nobody
 // writes (9, 18) or knows.

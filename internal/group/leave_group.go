@@ -62,7 +62,7 @@ func (m *machine) leave(group string, leaving []kmsg.LeaveGroupRequestMember) ([
 	if k := m.consumerOf(group); k != nil {
 		return m.leaveConsumers(k, leaving)
 	}
-	g := m.groups[group]
+	g := m.classicOf(group)
 	out := make([]kmsg.LeaveGroupResponseMember, 0, len(leaving))
 	anyLeft := false
 	for _, l := range leaving {

@@ -11,14 +11,6 @@ import (
 	"github.com/samsalog/samsa/internal/coord"
 )
 
-// What ListGroups calls the types of the groups that are served.
-const (
-	classicType  = "classic"
-	consumerType = "consumer"
-	streamsType  = "streams" // the protocol type too
-	shareType    = "share"   // likewise
-)
-
 // ListGroups answers a ListGroups request (versions 0 to 5) with the groups of all partitions led here, by name.
 // Filters are matched without case; a word that is no state or type matches nothing.
 func (s *Service) ListGroups(_ context.Context, _ Caller, req *kmsg.ListGroupsRequest) *kmsg.ListGroupsResponse {
@@ -62,29 +54,11 @@ func (f filter) matches(word string) bool { return len(f) == 0 || f[strings.ToLo
 
 func (m *machine) list(states, types filter) []kmsg.ListGroupsResponseGroup {
 	var out []kmsg.ListGroupsResponseGroup
-	add := func(id, protocolType, state, groupType string) {
-		if states.matches(state) && types.matches(groupType) {
-			l := kmsg.NewListGroupsResponseGroup()
-			l.Group, l.ProtocolType, l.GroupState, l.GroupType = id, protocolType, state, groupType
+	for id, g := range m.groups {
+		l := kmsg.NewListGroupsResponseGroup()
+		l.Group, l.GroupType = id, g.kind().String()
+		if l.ProtocolType, l.GroupState = g.summary(); states.matches(l.GroupState) && types.matches(l.GroupType) {
 			out = append(out, l)
-		}
-	}
-	for _, g := range m.groups {
-		add(g.id, g.protocolType, g.state.String(), classicType)
-	}
-	for id := range m.consumers {
-		if k := m.consumerOf(id); k != nil {
-			add(id, consumerProtocolType, k.State(), consumerType)
-		}
-	}
-	for id := range m.streams {
-		if g := m.streamsOf(id); g != nil {
-			add(id, streamsType, g.State(), streamsType)
-		}
-	}
-	for id := range m.shares {
-		if g := m.shareOf(id); g != nil {
-			add(id, shareType, g.State(), shareType)
 		}
 	}
 	return out

@@ -16,13 +16,29 @@ type counters struct {
 	completedRebalances atomic.Int64
 	offsets             atomic.Int64
 	groups              [numStates]atomic.Int64
-	consumerGroups      atomic.Int64
-	consumerRebalances  atomic.Int64
-	streamsGroups       atomic.Int64
-	streamsRebalances   atomic.Int64
-	shareGroups         atomic.Int64
-	stableShareGroups   atomic.Int64
-	shareRebalances     atomic.Int64
+	modern              [numKinds]kindCounters
+}
+
+// kindCounters count the groups of one kind, those of them with members, and their new epochs.
+type kindCounters struct{ groups, inhabited, rebalances atomic.Int64 }
+
+func (c *kindCounters) count(empty bool, by int64) {
+	c.groups.Add(by)
+	if !empty {
+		c.inhabited.Add(by)
+	}
+}
+
+// changed notes what a record did to a group.
+func (c *kindCounters) changed(raised, wasEmpty, empty bool) {
+	switch {
+	case raised:
+		c.rebalances.Add(1)
+	case wasEmpty && !empty:
+		c.inhabited.Add(1)
+	case !wasEmpty && empty:
+		c.inhabited.Add(-1)
+	}
 }
 
 // Metrics is a reading of the coordinator's counters (Kafka's group-coordinator-metrics).
@@ -56,13 +72,13 @@ func (s *Service) Metrics() Metrics {
 		CompletedRebalances: c.completedRebalances.Load(),
 		Offsets:             c.offsets.Load(),
 		Groups:              map[State]int64{},
-		ConsumerGroups:      c.consumerGroups.Load(),
-		ConsumerRebalances:  c.consumerRebalances.Load(),
-		StreamsGroups:       c.streamsGroups.Load(),
-		StreamsRebalances:   c.streamsRebalances.Load(),
-		ShareGroups:         c.shareGroups.Load(),
-		StableShareGroups:   c.stableShareGroups.Load(),
-		ShareRebalances:     c.shareRebalances.Load(),
+		ConsumerGroups:      c.modern[consumerKind].groups.Load(),
+		ConsumerRebalances:  c.modern[consumerKind].rebalances.Load(),
+		StreamsGroups:       c.modern[streamsKind].groups.Load(),
+		StreamsRebalances:   c.modern[streamsKind].rebalances.Load(),
+		ShareGroups:         c.modern[shareKind].groups.Load(),
+		StableShareGroups:   c.modern[shareKind].inhabited.Load(),
+		ShareRebalances:     c.modern[shareKind].rebalances.Load(),
 		Shards:              s.runtime.Counts(),
 	}
 	for st := range numStates {
@@ -86,7 +102,7 @@ func (s *Service) States() map[string]map[string]int64 {
 	for st := range numStates {
 		out["classic"][st.String()] = s.env.counters.groups[st].Load()
 	}
-	stable, all := s.env.counters.stableShareGroups.Load(), s.env.counters.shareGroups.Load()
+	stable, all := s.env.counters.modern[shareKind].inhabited.Load(), s.env.counters.modern[shareKind].groups.Load()
 	out["share"]["Stable"], out["share"]["Empty"] = stable, all-stable
 	var counted struct {
 		sync.Mutex
@@ -127,10 +143,10 @@ func (s *Service) States() map[string]map[string]int64 {
 }
 
 func (m *machine) countStates(out map[string]map[string]int64) {
-	for _, g := range m.consumers {
-		out["consumer"][g.State()]++
-	}
-	for _, g := range m.streams {
-		out["streams"][g.State()]++
+	for _, g := range m.groups {
+		if k := g.kind(); k == consumerKind || k == streamsKind { // the others have gauges
+			_, state := g.summary()
+			out[k.String()][state]++
+		}
 	}
 }

@@ -38,19 +38,15 @@ func (m *machine) fromClassic(g *classicGroup) ([]coord.Record, *consumer.Change
 
 // sendAway makes the members of a classic group that gives way to a consumer group join again; nil is none.
 func (m *machine) sendAway(g *classicGroup) {
-	if g == nil {
-		return
-	}
-	for _, x := range g.members {
-		g.answerJoin(x, joinFailed(x.id, kerr.RebalanceInProgress.Code))
-		g.answerSync(x, syncFailed(kerr.RebalanceInProgress.Code))
+	if g != nil {
+		g.answerAll(kerr.RebalanceInProgress.Code)
 	}
 }
 
 // mayDowngrade reports whether a consumer group may become a classic one when a member goes, or as it is ("").
 func (m *machine) mayDowngrade(g *consumerGroup, without string) bool {
 	set := m.env.settings()
-	return set.Downgrade && g.CanBecomeClassic(without) && len(g.Members) <= set.MaxSize
+	return set.Downgrade && g.CanBecomeClassic(without) && g.Members.Len() <= set.MaxSize
 }
 
 // toClassic makes a classic group of a consumer group, without one member that goes, and has the others join again.
@@ -72,7 +68,7 @@ func (m *machine) toClassic(g *consumerGroup, without string, done func(error)) 
 	records := append(g.Tombstones(), groupRecord(next, assignments(next)))
 	return coord.Result{Records: records, Done: func(err error) coord.Result {
 		done(err)
-		classic := m.groups[g.ID]
+		classic := m.classicOf(g.ID)
 		if err != nil || classic == nil || classic.state != Stable {
 			return coord.None()
 		}

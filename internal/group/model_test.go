@@ -138,7 +138,7 @@ func (w *world) restart() {
 	}
 	// A generation that nobody had an assignment of was not stored; its number is used again.
 	w.generation = 0
-	if g := w.m.groups["g"]; g != nil {
+	if g := w.m.classicOf("g"); g != nil {
 		w.generation = g.generation
 	}
 	clear(w.seen)
@@ -281,7 +281,8 @@ func (w *world) checkStored(c *modelClient) {
 		if _, group, _ := keyOf(w.log[i].Key); group != "g" {
 			continue
 		}
-		v, err := decodeValue[*stored.GroupMetadataValue](w.log[i].Value, typeGroup)
+		value, _, err := stored.DecodeValue(w.log[i].Value, typeGroup, stored.NewGroupValue)
+		v, _ := value.(*stored.GroupMetadataValue)
 		if err != nil {
 			panic(err)
 		}
@@ -297,7 +298,7 @@ func (w *world) checkStored(c *modelClient) {
 
 // check is what must hold after every step.
 func (w *world) check(rt *rapid.T) {
-	g := w.m.groups["g"]
+	g := w.m.classicOf("g")
 	if g == nil { // it was deleted, or could not be written: a new one begins at 1
 		w.generation = 0
 		clear(w.seen)
@@ -391,7 +392,7 @@ func (w *world) settle(rt *rapid.T) {
 	for range 200 {
 		busy := false
 		for _, c := range w.clients {
-			g := w.m.groups["g"]
+			g := w.m.classicOf("g")
 			switch {
 			case c.join != nil || c.sync != nil:
 			case g == nil || c.id == "" || g.byID[c.id] == nil || c.gen != g.generation || g.state == PreparingRebalance:
@@ -403,7 +404,7 @@ func (w *world) settle(rt *rapid.T) {
 			}
 			w.check(rt)
 		}
-		if g := w.m.groups["g"]; !busy && g != nil && g.state == Stable {
+		if g := w.m.classicOf("g"); !busy && g != nil && g.state == Stable {
 			w.checkSettled(rt, g)
 			return
 		}
@@ -412,7 +413,7 @@ func (w *world) settle(rt *rapid.T) {
 		}
 	}
 	var state string
-	if g := w.m.groups["g"]; g != nil {
+	if g := w.m.classicOf("g"); g != nil {
 		state = fmt.Sprintf("%s, %d members, %d wait", g.state, len(g.members), g.awaitingJoin)
 	}
 	rt.Fatalf("the group does not settle: %s", state)

@@ -2,14 +2,14 @@ package group
 
 import (
 	"context"
+	"math"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/coord"
-	"github.com/samsalog/samsa/internal/group/consumer"
-	"github.com/samsalog/samsa/internal/group/streams"
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 )
@@ -103,18 +103,9 @@ func lookup(topics topicFinder, byID bool, name string, id record.UUID) *metadat
 // commit checks who commits, and what, and writes it, as part of a transaction if txn is not nil. Errors of single
 // partitions go straight into r, which nobody else touches until a is given.
 func (m *machine) commit(req *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse, topics []commitTopic, txn *coord.Txn, a *answer[int16]) coord.Result {
-	g, e := m.mayCommit(req, txn != nil)
-	if e == nil {
-		e = m.mayCommitPartitions(req, topics, txn != nil)
-	}
-	if e != nil {
+	if e := m.acceptCommit(committing{req, topics, txn != nil}); e != nil {
 		a.give(e.Code)
 		return coord.None()
-	}
-	if g != nil && (g.state == Stable || g.state == PreparingRebalance) {
-		if x := g.byID[req.MemberID]; x != nil { // a commit is a sign of life
-			m.resetSession(g, x, x.sessionTimeoutMs)
-		}
 	}
 	set := m.env.settings()
 	group, limit, nowMs := strings.Clone(req.Group), set.OffsetMetadataMaxBytes, m.nowMs()
@@ -134,7 +125,7 @@ func (m *machine) commit(req *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResp
 				c.commitMs = p.Timestamp
 			}
 			if req.Version >= 2 && req.Version <= 4 && req.RetentionTimeMillis != -1 {
-				c.expireMs = nowMs + req.RetentionTimeMillis
+				c.expireMs = nowMs + min(req.RetentionTimeMillis, math.MaxInt64-nowMs)
 			}
 			records = append(records, offsetRecord(group, t.name, p.Partition, c, set.MetadataVersion))
 		}
@@ -148,62 +139,40 @@ func (m *machine) commit(req *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResp
 	}}
 }
 
-// mayCommit decides whether a commit is accepted. It returns the group, nil if there is no classic one: a
-// commit from outside a group makes a simple one when it is written.
-func (m *machine) mayCommit(req *kmsg.OffsetCommitRequest, transactional bool) (*classicGroup, *kerr.Error) {
-	if k := m.consumerOf(req.Group); k != nil {
-		_, e := k.MayCommit(consumer.Commit{
-			MemberID: req.MemberID, Epoch: req.Generation, Version: req.Version, Transactional: transactional,
-		})
-		return nil, e
-	}
-	if x := m.streamsOf(req.Group); x != nil {
-		_, e := x.MayCommit(streams.Commit{
-			MemberID: req.MemberID, InstanceID: req.InstanceID, Epoch: req.Generation, Version: req.Version, Transactional: transactional,
-		})
-		return nil, e
-	}
-	if m.shareOf(req.Group) != nil {
-		return nil, kerr.GroupIDNotFound // members of share groups commit nothing
-	}
-	g := m.groups[req.Group]
-	if g == nil {
-		switch {
-		case req.Generation < 0:
-			return nil, nil
-		case req.Version >= 9:
-			return nil, kerr.GroupIDNotFound
-		default:
-			return nil, kerr.IllegalGeneration
-		}
-	}
-	return g, mayCommitClassic(g, req, transactional)
+// committing is a commit as its group judges it.
+type committing struct {
+	*kmsg.OffsetCommitRequest
+	exist         []commitTopic
+	transactional bool
 }
 
-// mayCommitPartitions refuses what a member of a consumer or streams group commits with an epoch that is over, if there
-// is a partition that it did not have then.
-func (m *machine) mayCommitPartitions(req *kmsg.OffsetCommitRequest, topics []commitTopic, transactional bool) *kerr.Error {
-	var held func(t commitTopic, partition int32) bool
-	stale := streams.Stale(transactional)
-	if k := m.consumerOf(req.Group); k != nil && k.Members[req.MemberID] != nil {
-		x := k.Members[req.MemberID]
-		held, stale = func(t commitTopic, p int32) bool { return x.HeldSince(req.Generation, t.id, p) }, x.Stale(transactional)
-	}
-	if g := m.streamsOf(req.Group); g != nil && g.Members[req.MemberID] != nil {
-		x := g.Members[req.MemberID]
-		held = func(t commitTopic, p int32) bool { return g.HeldSince(x, req.Generation, t.name, p) }
-	}
-	if held == nil {
-		return nil
-	}
-	for _, t := range topics {
+func (c committing) who() modern.Commit {
+	return modern.Commit{MemberID: c.MemberID, InstanceID: c.InstanceID, Epoch: c.Generation, Version: c.Version, Transactional: c.transactional}
+}
+
+// all reports whether f holds for every partition that exists.
+func (c committing) all(f func(t commitTopic, partition int32) bool) bool {
+	for _, t := range c.exist {
 		for _, i := range t.partitions {
-			if !held(t, req.Topics[t.at].Partitions[i].Partition) {
-				return stale
+			if !f(t, c.Topics[t.at].Partitions[i].Partition) {
+				return false
 			}
 		}
 	}
-	return nil
+	return true
+}
+
+// acceptCommit decides whether a commit is accepted. One from outside a group makes a simple group when it is written.
+func (m *machine) acceptCommit(c committing) *kerr.Error {
+	switch g := m.groups[c.Group]; {
+	case g != nil:
+		return g.acceptCommit(m, c)
+	case c.Generation < 0:
+		return nil
+	case c.Version >= 9:
+		return kerr.GroupIDNotFound
+	}
+	return kerr.IllegalGeneration
 }
 
 func mayCommitClassic(g *classicGroup, req *kmsg.OffsetCommitRequest, transactional bool) *kerr.Error {

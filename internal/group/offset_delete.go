@@ -51,8 +51,11 @@ func (s *Service) OffsetDelete(_ context.Context, _ Caller, req *kmsg.OffsetDele
 // deleteOffsets removes the offsets of the partitions in topics that have no error yet. Topics that members
 // read are refused, in topics itself.
 func (m *machine) deleteOffsets(group string, topics []kmsg.OffsetDeleteResponseTopic, a *answer[int16]) coord.Result {
-	g, k, x := m.groups[group], m.consumerOf(group), m.streamsOf(group)
-	if e := m.mayDeleteOffsets(group, g); e != nil {
+	g, e := m.groups[group], kerr.GroupIDNotFound
+	if g != nil {
+		e = g.mayDeleteOffsets()
+	}
+	if e != nil {
 		a.give(e.Code)
 		return coord.None()
 	}
@@ -62,7 +65,7 @@ func (m *machine) deleteOffsets(group string, topics []kmsg.OffsetDeleteResponse
 			p := &t.Partitions[i]
 			switch {
 			case p.ErrorCode != 0:
-			case g != nil && g.isSubscribed(t.Topic), k != nil && k.IsSubscribed(t.Topic), x != nil && x.IsSubscribed(t.Topic):
+			case g.IsSubscribed(t.Topic):
 				p.ErrorCode = kerr.GroupSubscribedToTopic.Code
 			default:
 				_, stable := m.offsets.stable.get(group, t.Topic, p.Partition)
@@ -79,17 +82,4 @@ func (m *machine) deleteOffsets(group string, topics []kmsg.OffsetDeleteResponse
 		a.give(code(err))
 		return coord.None()
 	}}
-}
-
-// mayDeleteOffsets decides by the group. Of a group with members it must be known what they read.
-func (m *machine) mayDeleteOffsets(group string, g *classicGroup) *kerr.Error {
-	switch {
-	case m.consumerOf(group) != nil, m.streamsOf(group) != nil:
-		return nil
-	case g == nil: // offsets of share groups are not kept here
-		return kerr.GroupIDNotFound
-	case g.state != Empty && !g.usesConsumerProtocol():
-		return kerr.NonEmptyGroup
-	}
-	return nil
 }

@@ -158,14 +158,10 @@ func (m *machine) fetch(f fetching) fetchedGroup {
 	return g
 }
 
-// mayFetch checks the member that asks. A group that does not exist is not an error, nor is anything else for
-// a classic group or a share group.
+// mayFetch checks the member that asks. A group that does not exist is not an error.
 func (m *machine) mayFetch(f fetching) *kerr.Error {
-	if g := m.consumerOf(f.group); g != nil {
-		return g.MayFetch(f.memberID, f.memberEpoch)
-	}
-	if g := m.streamsOf(f.group); g != nil {
-		return g.MayFetch(f.memberID, f.memberEpoch)
+	if g := m.groups[f.group]; g != nil {
+		return g.mayFetch(f)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ func (m *machine) resetSession(g *classicGroup, x *member, timeoutMs int32) {
 // sessionExpired removes a member that has not been heard of, unless it waits for the others; the answer to
 // what it waits for starts its session again.
 func (m *machine) sessionExpired(g *classicGroup, x *member) coord.Result {
-	if m.groups[g.id] != g || g.byID[x.id] != x || x.alive() {
+	if m.classicOf(g.id) != g || g.byID[x.id] != x || x.alive() {
 		return coord.None()
 	}
 	m.env.logger.Info("a group member has not been heard of in time and is removed", "group", g.id, "member", x.id, "client", x.clientHost)
@@ -49,7 +49,7 @@ func (m *machine) removeMember(g *classicGroup, x *member, reason string) coord.
 
 // removePending gives up an id that was handed out.
 func (m *machine) removePending(g *classicGroup, id string) coord.Result {
-	if m.groups[g.id] != g || g.pending[id] == nil {
+	if m.classicOf(g.id) != g || g.pending[id] == nil {
 		return coord.None()
 	}
 	g.settle(id)
@@ -95,7 +95,7 @@ func (m *machine) prepareRebalance(g *classicGroup, reason string) coord.Result 
 func (m *machine) startJoinTimer(g *classicGroup, d time.Duration, f func() coord.Result) {
 	g.joinTimer.Stop()
 	g.joinTimer = m.timers.AfterFunc(d, func() coord.Result {
-		if m.groups[g.id] != g || g.state != PreparingRebalance {
+		if m.classicOf(g.id) != g || g.state != PreparingRebalance {
 			return coord.None()
 		}
 		return f()
@@ -198,7 +198,7 @@ func (m *machine) awaitSyncs(g *classicGroup) {
 	generation := g.generation
 	g.syncTimer.Stop()
 	g.syncTimer = m.timers.AfterFunc(millis(g.rebalanceTimeoutMs()), func() coord.Result {
-		if m.groups[g.id] != g || g.generation != generation || len(g.pendingSync) == 0 ||
+		if m.classicOf(g.id) != g || g.generation != generation || len(g.pendingSync) == 0 ||
 			(g.state != CompletingRebalance && g.state != Stable) {
 			return coord.None()
 		}

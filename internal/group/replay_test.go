@@ -84,7 +84,7 @@ func TestPartitionsOfKafkaAreUnderstood(t *testing.T) {
 		t.Errorf("golden-admin is %s of type %q", d.State, d.ProtocolType)
 	}
 	h.on("golden-group", func(m *machine) {
-		g := m.groups["golden-group"]
+		g := m.classicOf("golden-group")
 		if g.generation != 2 || g.stateSinceMs != 1795995519776 {
 			t.Errorf("golden-group: generation %d since %d", g.generation, g.stateSinceMs)
 		}
@@ -131,7 +131,7 @@ func TestRecordsAreByteForByteThoseOfKafka(t *testing.T) {
 				c, _ := m.offsets.stable.get(group, k.Topic, k.Partition)
 				again = offsetRecord(group, k.Topic, k.Partition, c, 0)
 			case typeGroup:
-				g := m.groups[group]
+				g := m.classicOf(group)
 				again = groupRecord(g, assignments(g))
 			default:
 				return
@@ -214,8 +214,8 @@ func TestGroupsOfOtherKinds(t *testing.T) {
 	wantCode(t, "join of an empty consumer group", r.ErrorCode, nil)
 	c.sync("new-group", r.MemberID, 1, nil)
 	h.on("new-group", func(m *machine) {
-		if len(m.consumers) != 0 {
-			t.Errorf("records of another kind are remembered: %v", m.consumers)
+		if m.env.counters.modern[consumerKind].groups.Load() != 0 {
+			t.Errorf("records of another kind are remembered: %v", m.groups)
 		}
 	})
 	h.restart()
@@ -223,14 +223,14 @@ func TestGroupsOfOtherKinds(t *testing.T) {
 		t.Errorf("after the restart the group is %s, want Stable", d.State)
 	}
 	h.on("new-group", func(m *machine) {
-		if len(m.consumers) != 0 {
-			t.Errorf("records of another kind are left: %v", m.consumers)
+		if m.env.counters.modern[consumerKind].groups.Load() != 0 {
+			t.Errorf("records of another kind are left: %v", m.groups)
 		}
 	})
 	wantCode(t, "delete a share group without members", h.deleteGroup("share-group"), nil)
 	h.restart()
 	h.on("share-group", func(m *machine) {
-		if m.shares["share-group"] != nil {
+		if m.shareOf("share-group") != nil {
 			t.Error("the share group is still there")
 		}
 	})
@@ -252,7 +252,7 @@ func TestReplayInAnyOrder(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if m.groups["g"] != nil || m.consumerOf("g") == nil {
+		if m.classicOf("g") != nil || m.consumerOf("g") == nil {
 			t.Errorf("order %v: a classic group was made of a consumer group", order)
 		}
 		if _, ok := m.offsets.stable.get("g", "topic", 0); !ok {
@@ -326,7 +326,7 @@ func TestReplayOldVersions(t *testing.T) {
 		if err := m.Replay(coord.Replayed{Offset: 6, ProducerID: -1, Key: groupTombstone("g").Key, Value: encoded(stored.AppendValue(nil, &g, version))}); err != nil {
 			t.Fatal(err)
 		}
-		got := m.groups["g"]
+		got := m.classicOf("g")
 		y := got.byID["m1"]
 		wantTimeout, wantSince, wantInstance := int32(20), int64(300), "i"
 		if version < 1 {
@@ -343,7 +343,7 @@ func TestReplayOldVersions(t *testing.T) {
 			instance = *y.instance
 		}
 		if got.state != Stable || got.generation != 4 || !got.isLeader("m1") || got.stateSinceMs != wantSince ||
-			y.rebalanceTimeoutMs != wantTimeout || instance != wantInstance || string(y.assignment) != "all" || !got.isSubscribed("topic") || got.isSubscribed("other") {
+			y.rebalanceTimeoutMs != wantTimeout || instance != wantInstance || string(y.assignment) != "all" || !got.IsSubscribed("topic") || got.IsSubscribed("other") {
 			t.Errorf("group of version %d: %+v, member %+v", version, got, y)
 		}
 	}
@@ -389,8 +389,9 @@ func FuzzReplay(f *testing.F) {
 			return
 		}
 		m.ReplayMarker(record.ProducerID(producer), commit)
-		for id, g := range m.groups {
-			if g.isSimple() {
+		for id := range m.groups {
+			g := m.classicOf(id)
+			if g == nil || g.isSimple() {
 				continue
 			}
 			again := newTestMachine()
@@ -398,7 +399,7 @@ func FuzzReplay(f *testing.F) {
 			if err := again.Replay(coord.Replayed{Offset: 1, ProducerID: -1, Key: w.Key, Value: w.Value}); err != nil {
 				t.Fatalf("group %q cannot be read again: %v", id, err)
 			}
-			if h := again.groups[id]; h == nil || h.generation != g.generation || len(h.members) != len(g.members) || h.state != g.state {
+			if h := again.classicOf(id); h == nil || h.generation != g.generation || len(h.members) != len(g.members) || h.state != g.state {
 				t.Fatalf("group %q is another after it was written: %+v, was %+v", id, h, g)
 			}
 		}
@@ -426,4 +427,9 @@ func encoded(b []byte, err error) []byte {
 		panic(err)
 	}
 	return b
+}
+
+// isSimple reports whether nothing is known of the group but its offsets: no record stands behind it.
+func (g *classicGroup) isSimple() bool {
+	return g.state == Empty && g.protocolType == "" && g.generation == 0 && len(g.members) == 0 && len(g.pending) == 0
 }

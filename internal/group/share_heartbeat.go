@@ -89,7 +89,7 @@ func (m *machine) shareHeartbeat(c Caller, req *shareRequest, a *answer[*shareRe
 			a.give(shareFailed(code(err)))
 			return coord.None()
 		}
-		if g := m.shareOf(id); g != nil && g.Members[beaten.Member.ID] != nil {
+		if g := m.shareOf(id); g != nil && g.Members.Get(beaten.Member.ID) != nil {
 			m.watchShare(g, beaten.Member.ID)
 			if beaten.Begin != nil {
 				m.beginShares(g, beaten.Begin)
@@ -98,11 +98,6 @@ func (m *machine) shareHeartbeat(c Caller, req *shareRequest, a *answer[*shareRe
 		a.give(m.shareAnswer(id, beaten))
 		return coord.None()
 	}}
-}
-
-// taken reports whether an id belongs to a group.
-func (m *machine) taken(id string) bool {
-	return m.groups[id] != nil || m.consumers[id] != nil || m.streams[id] != nil || m.shares[id] != nil
 }
 
 func (m *machine) shareAnswer(group string, b share.Beaten) *shareResponse {
@@ -116,7 +111,7 @@ func (m *machine) shareAnswer(group string, b share.Beaten) *shareResponse {
 }
 
 func (m *machine) shareLeave(g *shareGroup, member string, a *answer[*shareResponse]) coord.Result {
-	x := g.Members[member]
+	x := g.Members.Get(member)
 	if x == nil {
 		a.give(shareFailed(kerr.UnknownMemberID.Code))
 		return coord.None()

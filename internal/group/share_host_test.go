@@ -131,7 +131,7 @@ func TestShareCoordinatorRefuses(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		h.on("g", func(m *machine) {
-			if s := m.shares["g"]; len(s.busy) != 0 || len(s.Partitions.Initializing) != 0 || len(s.Partitions.Initialized) != 0 {
+			if s := m.shareOf("g"); len(s.busy) != 0 || len(s.Partitions.Initializing) != 0 || len(s.Partitions.Initialized) != 0 {
 				t.Errorf("refused: %+v", s.Partitions)
 			}
 		})
@@ -307,7 +307,7 @@ func TestShareGroupOfKafka(t *testing.T) {
 		t.Errorf("described: %+v", d)
 	}
 	h.on("share-group", func(m *machine) {
-		s := m.shares["share-group"].Partitions
+		s := m.shareOf("share-group").Partitions
 		if len(s.Initialized) != 1 || len(s.Initializing)+len(s.Deleting) != 0 {
 			t.Fatalf("share partitions: %+v", s)
 		}

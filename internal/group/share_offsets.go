@@ -102,7 +102,7 @@ func (m *machine) alterShares(req *kmsg.AlterShareGroupOffsetsRequest, a *answer
 	switch {
 	case g == nil && m.taken(id):
 		return fail(kerr.GroupIDNotFound)
-	case g != nil && len(g.Members) > 0:
+	case g != nil && g.Members.Len() > 0:
 		return fail(kerr.NonEmptyGroup)
 	case g != nil && g.idle != nil:
 		a.give(altered{idle: g.idle})
@@ -215,7 +215,7 @@ func (m *machine) unshare(req *kmsg.DeleteShareGroupOffsetsRequest, a *answer[un
 		u.message = kmsg.StringPtr("Group " + req.GroupID + " not found.")
 		a.give(u)
 		return coord.None()
-	case len(g.Members) > 0:
+	case g.Members.Len() > 0:
 		a.give(unshareFailed(kerr.NonEmptyGroup.Code))
 		return coord.None()
 	case g.idle != nil:

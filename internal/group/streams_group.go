@@ -3,76 +3,60 @@ package group
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/group/streams"
 )
 
 // streamsGroup is a group of the streams protocol with what keeps its members' time.
 type streamsGroup struct {
 	*streams.Group
+	watched[*streams.Member]
 	live *streams.Live
-	// refresh is set when topics that the topology needs may have changed.
-	refresh bool
-	members map[string]*clocks[*streams.Member]
 }
 
-// streamsOf is the streams group of an id; nil if it belongs to another kind of group or to nobody.
-func (m *machine) streamsOf(id string) *streamsGroup {
-	if m.groups[id] != nil {
-		return nil
-	}
-	return m.streams[id]
+func newStreamsGroup(id string) *streamsGroup {
+	return &streamsGroup{Group: streams.New(id), watched: newWatched[*streams.Member](), live: streams.NewLive()}
 }
 
-// replayStreams applies a record of a streams group.
-func (m *machine) replayStreams(id string, r coord.Replayed) error {
-	g := m.streams[id]
-	if g == nil {
-		if r.Value == nil {
-			return nil
-		}
-		g = &streamsGroup{Group: streams.New(id), live: streams.NewLive(), refresh: true, members: map[string]*clocks[*streams.Member]{}}
-		m.streams[id] = g
-		m.env.counters.streamsGroups.Add(1)
-		m.giveWay(id, streamsKind)
-	}
-	before := g.Epoch
-	if err := g.Apply(r.Key, r.Value); err != nil {
-		return err
-	}
-	if g.Epoch > before {
-		m.env.counters.streamsRebalances.Add(1)
-	}
-	if g.Dead {
-		m.dropStreams(g)
-		return nil
-	}
-	g.live.Follow(g.Group)
-	stopGone(g.members, g.Members)
-	return nil
+func (g *streamsGroup) kind() kind                    { return streamsKind }
+func (g *streamsGroup) summary() (string, string)     { return streamsKind.String(), g.State() }
+func (g *streamsGroup) isEmpty() bool                 { return g.Members.Len() == 0 }
+func (g *streamsGroup) expires() bool                 { return g.isEmpty() }
+func (g *streamsGroup) count(c *counters, by int64)   { c.modern[streamsKind].count(g.isEmpty(), by) }
+func (g *streamsGroup) mayDeleteOffsets() *kerr.Error { return nil }
+
+func (g *streamsGroup) mayFetch(f fetching) *kerr.Error {
+	return modern.MayFetch(g.Members, f.memberID, f.memberEpoch)
 }
 
-// dropStreams forgets a streams group; nil is none.
-func (m *machine) dropStreams(g *streamsGroup) {
-	if g == nil || m.streams[g.ID] != g {
-		return
+func (g *streamsGroup) acceptCommit(_ *machine, c committing) *kerr.Error {
+	return modern.MayCommit(g.Members, c.who(), func(x *streams.Member) bool {
+		return c.all(func(t commitTopic, partition int32) bool { return g.HeldSince(x, c.Generation, t.name, partition) })
+	})
+}
+
+func (g *streamsGroup) start(m *machine) {
+	for _, x := range g.Members.All() {
+		m.watchTasks(g, x)
 	}
-	delete(m.streams, g.ID)
-	m.env.counters.streamsGroups.Add(-1)
+}
+
+func (g *streamsGroup) stop(m *machine) {
 	m.initial[g.ID].Stop()
 	delete(m.initial, g.ID)
-	for _, t := range g.members {
-		t.stop()
-	}
+	g.stopClocks()
 }
 
-// startStreams starts the clocks of the groups that were read.
-func (m *machine) startStreams() {
-	for _, g := range m.streams {
-		for _, x := range g.Members {
-			m.watchTasks(g, x)
-		}
-	}
+func (g *streamsGroup) forget(member string) {
+	g.watched.forget(member)
+	g.live.Forget(g.Group, member)
+}
+
+func (g *streamsGroup) noteTopics(_ *machine, names map[string]struct{}, _ bool) {
+	g.refresh = g.refresh || g.NeedsAny(names)
 }
 
 // streamsNow is the situation in which a request of a caller meets a group.
@@ -128,7 +112,7 @@ func (m *machine) watchTasks(g *streamsGroup, x *streams.Member) {
 // endAfter winds a timer that removes a member.
 func (m *machine) endAfter(g *streamsGroup, member string, at **coord.Timer, d time.Duration, reason string) {
 	m.wind(at, d, func() coord.Result {
-		x := g.Members[member]
+		x := g.Members.Get(member)
 		if m.streamsOf(g.ID) != g || x == nil {
 			return coord.None()
 		}
@@ -141,9 +125,9 @@ func (m *machine) endAfter(g *streamsGroup, member string, at **coord.Timer, d t
 func (m *machine) removeStreams(g *streamsGroup, x *streams.Member, done func(error)) coord.Result {
 	if done == nil {
 		done = func(err error) {
-			if err != nil && m.streams[g.ID] == g && g.Members[x.ID] != nil {
+			if err != nil && m.streamsOf(g.ID) == g && g.Members.Get(x.ID) != nil {
 				m.env.logger.Warn("cannot record that a group member has gone, it is watched again", "group", g.ID, "err", err)
-				m.watchTasks(g, g.Members[x.ID])
+				m.watchTasks(g, g.Members.Get(x.ID))
 			}
 		}
 	}

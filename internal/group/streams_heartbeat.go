@@ -128,8 +128,8 @@ func (m *machine) streamsHeartbeat(c Caller, req *tasksRequest, a *answer[stream
 			a.give(tasksFailed(code(err)))
 			return coord.None()
 		}
-		if g := m.streamsOf(id); g != nil && g.Members[beaten.Member.ID] != nil {
-			m.watchTasks(g, g.Members[beaten.Member.ID])
+		if g := m.streamsOf(id); g != nil && g.Members.Get(beaten.Member.ID) != nil {
+			m.watchTasks(g, g.Members.Get(beaten.Member.ID))
 		}
 		a.give(streamsBeat{r, beaten.Missing})
 		return coord.None()
@@ -140,11 +140,11 @@ func (m *machine) streamsHeartbeat(c Caller, req *tasksRequest, a *answer[stream
 // must stand before it. A group that does not exist is made for one that joins, also in the place of an empty one of the
 // classic protocol.
 func (m *machine) streamsToBeat(req *tasksRequest) ([]coord.Record, *streams.Change, *kerr.Error) {
-	old, g := m.groups[req.Group], m.streamsOf(req.Group)
+	old, g := m.classicOf(req.Group), m.streamsOf(req.Group)
 	switch {
 	case g != nil:
 		return nil, streams.Begin(g.Group), nil
-	case req.MemberEpoch != modern.Join, m.consumerOf(req.Group) != nil, m.shareOf(req.Group) != nil, old != nil && old.state != Empty:
+	case req.MemberEpoch != modern.Join, old == nil && m.taken(req.Group), old != nil && old.state != Empty:
 		return nil, nil, kerr.GroupIDNotFound
 	}
 	fresh := streams.Begin(streams.New(strings.Clone(req.Group)))

@@ -74,7 +74,7 @@ func (m *machine) sync(y *syncing) coord.Result {
 	if k := m.consumerOf(y.group); k != nil {
 		return m.syncConsumers(k, y)
 	}
-	g := m.groups[y.group]
+	g := m.classicOf(y.group)
 	if g == nil || g.state == Empty {
 		y.answer.give(syncFailed(kerr.UnknownMemberID.Code))
 		return coord.None()
@@ -128,7 +128,7 @@ func (m *machine) assign(g *classicGroup, y *syncing) coord.Result {
 	assignment, generation := y.assignment, g.generation
 	return coord.Result{Records: []coord.Record{groupRecord(g, assignment)}, Applied: true, Done: func(err error) coord.Result {
 		// Somebody may have joined meanwhile; then this assignment is of no use to anybody.
-		if m.groups[g.id] != g || g.state != CompletingRebalance || g.generation != generation {
+		if m.classicOf(g.id) != g || g.state != CompletingRebalance || g.generation != generation {
 			return coord.None()
 		}
 		if err != nil {

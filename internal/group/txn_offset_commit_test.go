@@ -141,7 +141,7 @@ func TestMembersInTransactions(t *testing.T) {
 			group = newClassicGroup("g", m.nowMs())
 			group.generation, group.state = 4, CompletingRebalance
 			group.add(&member{id: "m", sessionTimeoutMs: 10000, rebalanceTimeoutMs: 10000}, nil)
-			m.insert(group)
+			m.insert(group.id, group)
 		})
 		for _, c := range []struct {
 			what   string

@@ -31,16 +31,6 @@ func clocksOf[M any](of map[string]*clocks[M], member string) *clocks[M] {
 	return c
 }
 
-// stopGone stops the clocks of who is no member any more.
-func stopGone[M any](of map[string]*clocks[M], members map[string]M) {
-	for id, c := range of {
-		if _, stays := members[id]; !stays {
-			c.stop()
-			delete(of, id)
-		}
-	}
-}
-
 // wind starts a timer; one that runs begins again.
 func (m *machine) wind(at **coord.Timer, d time.Duration, f func() coord.Result) {
 	if *at != nil {
@@ -48,21 +38,4 @@ func (m *machine) wind(at **coord.Timer, d time.Duration, f func() coord.Result)
 		return
 	}
 	*at = m.timers.AfterFunc(d, f)
-}
-
-// giveWay clears an id for a group of a kind of which a record was read: what is left of another kind goes, and so does a
-// simple group, made because offsets were read first (GROUP-5).
-func (m *machine) giveWay(id string, to kind) {
-	if to != consumerKind {
-		m.dropConsumer(m.consumers[id])
-	}
-	if to != streamsKind {
-		m.dropStreams(m.streams[id])
-	}
-	if to != shareKind {
-		m.dropShare(m.shares[id])
-	}
-	if old := m.groups[id]; old != nil && old.isSimple() {
-		m.remove(old)
-	}
 }

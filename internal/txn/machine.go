@@ -58,7 +58,7 @@ func (m *machine) nowMs() int64 { return m.env.now().UnixMilli() }
 // Replay applies one record. Record types that are not known are left alone; a value that cannot be read is an error,
 // see coord.Machine.
 func (m *machine) Replay(r coord.Replayed) error {
-	key, err := stored.DecodeKey(r.Key, stored.NewTxnKey)
+	key, value, err := r.Decode(stored.NewTxnKey, stored.NewTxnValue)
 	if errors.Is(err, stored.ErrUnknownRecord) {
 		m.env.logger.Warn("a record of unknown type in the transaction topic is left out", "offset", r.Offset)
 		return nil
@@ -78,7 +78,7 @@ func (m *machine) Replay(r coord.Replayed) error {
 		}
 		return nil
 	}
-	t, err := transactionFrom(id, r.Value)
+	t, err := transactionFrom(id, value)
 	if err != nil {
 		return fmt.Errorf("transactional id %q: %w", id, err)
 	}

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"errors"
 	"log/slog"
 	"slices"
 	"testing"
@@ -100,7 +101,9 @@ func (w *world) checkTransition(r coord.Record) {
 		from = e.state
 	}
 	if r.Value != nil {
-		t, err := transactionFrom(id, r.Value)
+		value, _, undecoded := stored.DecodeValue(r.Value, 0, stored.NewTxnValue)
+		t, err := transactionFrom(id, value)
+		err = errors.Join(undecoded, err)
 		if err != nil {
 			w.Fatalf("value: %v", err)
 		}

@@ -10,9 +10,6 @@ import (
 	"github.com/samsalog/samsa/record"
 )
 
-// recordType is the only one of the transaction topic.
-const recordType = 0
-
 // keyOf is the key of a transactional id.
 func keyOf(id string) stored.Message {
 	return &stored.TransactionLogKey{TransactionalID: id}
@@ -48,12 +45,8 @@ func topicsOf(partitions []record.TopicPartition) []stored.TransactionLogValuePa
 var errState = errors.New("a transactional id in a state that is never written")
 
 // transactionFrom reads a record's value.
-func transactionFrom(id string, value []byte) (transaction, error) {
-	m, _, err := stored.DecodeValue(value, recordType, stored.NewTxnValue)
-	if err != nil {
-		return transaction{}, err
-	}
-	v, ok := m.(*stored.TransactionLogValue)
+func transactionFrom(id string, value stored.Message) (transaction, error) {
+	v, ok := value.(*stored.TransactionLogValue)
 	if !ok {
 		return transaction{}, stored.ErrUnknownRecord
 	}

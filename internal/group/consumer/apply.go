@@ -1,7 +1,6 @@
 package consumer
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/samsalog/samsa/internal/group/assignor"
@@ -9,56 +8,45 @@ import (
 	"github.com/samsalog/samsa/internal/stored"
 )
 
-// Apply takes one record of the group into its state; a nil value is a tombstone. Compaction may have removed the
-// record before the one that comes, so a record about something unknown is no error. A value that cannot be read is.
-func (g *Group) Apply(key, value []byte) error {
-	k, err := stored.DecodeKey(key, stored.NewGroupKey)
-	if err != nil {
-		return err
-	}
-	switch k := k.(type) {
-	case *stored.ConsumerGroupMetadataKey:
-		return g.applyGroup(value)
+// Apply implements modern.Group.
+func (g *Group) Apply(key, value stored.Message) error {
+	switch k := key.(type) {
 	case *stored.ConsumerGroupPartitionMetadataKey:
 		g.outdated = value != nil
-	case *stored.ConsumerGroupMemberMetadataKey:
-		return g.applyInfo(k.MemberID, value)
-	case *stored.ConsumerGroupTargetAssignmentMetadataKey:
-		return g.applyTargetMetadata(value)
-	case *stored.ConsumerGroupTargetAssignmentMemberKey:
-		return g.applyTarget(k.MemberID, value)
-	case *stored.ConsumerGroupCurrentMemberAssignmentKey:
-		return g.applyCurrent(k.MemberID, value)
+		return nil
 	case *stored.ConsumerGroupRegularExpressionKey:
-		return g.applyRegex(k.RegularExpression, value)
+		g.applyRegex(k.RegularExpression, value)
+		return nil
+	}
+	_, member := modern.About(key)
+	switch v := value.(type) {
+	case nil:
+		return g.Unset(key, g.drop, g.vacate)
+	case *stored.ConsumerGroupMetadataValue:
+		g.Raised(v.Epoch, v.MetadataHash)
+	case *stored.ConsumerGroupMemberMetadataValue:
+		g.applyInfo(member, v)
+	case *stored.ConsumerGroupTargetAssignmentMetadataValue:
+		g.Assigned(v.AssignmentEpoch, v.AssignmentTimestamp)
+	case *stored.ConsumerGroupTargetAssignmentMemberValue:
+		g.applyTarget(member, v)
+	case *stored.ConsumerGroupCurrentMemberAssignmentValue:
+		g.applyCurrent(member, v)
 	default:
-		return fmt.Errorf("a record of type %d does not belong to a consumer group", k.APIKey())
+		return modern.Foreign(key)
 	}
 	return nil
 }
 
-func (g *Group) applyGroup(value []byte) error {
-	if value == nil {
-		g.Dead = true
-		return nil
-	}
-	v, err := modern.Decode[*stored.ConsumerGroupMetadataValue](value, typeGroup)
-	if err == nil {
-		g.Epoch, g.MetadataHash, g.Dead = v.Epoch, v.MetadataHash, false
-	}
-	return err
+// vacate leaves a member with nothing.
+func (g *Group) vacate(id string) {
+	m := modern.ToChange(g.Members, id, newMember)
+	m.Epoch, m.PreviousEpoch, m.State, m.Assigned, m.Revoking = modern.Leave, modern.Leave, Stable, Partitions{}, Partitions{}
+	g.put(m)
 }
 
-func (g *Group) applyInfo(id string, value []byte) error {
-	if value == nil {
-		g.drop(id)
-		return nil
-	}
-	v, err := modern.Decode[*stored.ConsumerGroupMemberMetadataValue](value, typeMember)
-	if err != nil {
-		return err
-	}
-	m := g.memberToChange(id)
+func (g *Group) applyInfo(id string, v *stored.ConsumerGroupMemberMetadataValue) {
+	m := modern.ToChange(g.Members, id, newMember)
 	m.Info = Info{
 		InstanceID: v.InstanceID, RackID: v.RackID, ClientID: v.ClientID, ClientHost: v.ClientHost,
 		Topics: names(v.SubscribedTopicNames), RebalanceTimeoutMs: v.RebalanceTimeoutMs, ServerAssignor: v.ServerAssignor,
@@ -74,16 +62,6 @@ func (g *Group) applyInfo(id string, value []byte) error {
 		}
 	}
 	g.put(m)
-	return nil
-}
-
-// memberToChange is a copy of a member, or a new one.
-func (g *Group) memberToChange(id string) *Member {
-	if old := g.Members[id]; old != nil {
-		m := *old
-		return &m
-	}
-	return newMember(id)
 }
 
 // names puts topic names in order and leaves repetitions out.
@@ -93,55 +71,21 @@ func names(in []string) []string {
 	return slices.Compact(out)
 }
 
-func (g *Group) applyTargetMetadata(value []byte) error {
-	if value == nil {
-		g.Unassigned()
-		return nil
-	}
-	v, err := modern.Decode[*stored.ConsumerGroupTargetAssignmentMetadataValue](value, typeTarget)
-	if err == nil {
-		g.Progress.Assigned(v.AssignmentEpoch, v.AssignmentTimestamp)
-	}
-	return err
-}
-
-func (g *Group) applyTarget(id string, value []byte) error {
-	if value == nil {
-		delete(g.Targets, id)
-		return nil
-	}
-	v, err := modern.Decode[*stored.ConsumerGroupTargetAssignmentMemberValue](value, typeTargetOf)
-	if err != nil {
-		return err
-	}
+func (g *Group) applyTarget(id string, v *stored.ConsumerGroupTargetAssignmentMemberValue) {
 	p := assignor.Partitions{}
 	for _, t := range v.TopicPartitions {
 		if len(t.Partitions) > 0 {
 			p[t.TopicID] = slices.Sorted(slices.Values(t.Partitions))
 		}
 	}
-	g.Targets[id] = p
-	return nil
+	g.Targets.Set(id, p)
 }
 
-func (g *Group) applyCurrent(id string, value []byte) error {
-	m := g.memberToChange(id)
-	if value == nil {
-		if g.Members[id] == nil {
-			return nil
-		}
-		m.Epoch, m.PreviousEpoch, m.State, m.Assigned, m.Revoking = modern.Leave, modern.Leave, Stable, Partitions{}, Partitions{}
-		g.put(m)
-		return nil
-	}
-	v, err := modern.Decode[*stored.ConsumerGroupCurrentMemberAssignmentValue](value, typeCurrent)
-	if err != nil {
-		return err
-	}
+func (g *Group) applyCurrent(id string, v *stored.ConsumerGroupCurrentMemberAssignmentValue) {
+	m := modern.ToChange(g.Members, id, newMember)
 	m.Epoch, m.PreviousEpoch, m.State = v.MemberEpoch, v.PreviousMemberEpoch, MemberState(v.State)
 	m.Assigned, m.Revoking = partitionsOf(v.AssignedPartitions, v.MemberEpoch), partitionsOf(v.PartitionsPendingRevocation, v.MemberEpoch)
 	g.put(m)
-	return nil
 }
 
 // partitionsOf reads stored partitions. Records of before 4.4 have no assignment epochs: the member's then.
@@ -159,14 +103,10 @@ func partitionsOf(in []storedTopic, epoch int32) Partitions {
 	return out
 }
 
-func (g *Group) applyRegex(expression string, value []byte) error {
-	if value == nil {
-		delete(g.Regexes, expression)
-		return nil
+func (g *Group) applyRegex(expression string, value stored.Message) {
+	if v, ok := value.(*stored.ConsumerGroupRegularExpressionValue); ok {
+		g.Regexes.Set(expression, Regex{Topics: names(v.Topics), Version: v.Version, TimestampMs: v.Timestamp})
+	} else {
+		g.Regexes.Delete(expression)
 	}
-	v, err := modern.Decode[*stored.ConsumerGroupRegularExpressionValue](value, typeRegex)
-	if err == nil {
-		g.Regexes[expression] = Regex{Topics: names(v.Topics), Version: v.Version, TimestampMs: v.Timestamp}
-	}
-	return err
 }

@@ -53,7 +53,7 @@ func (c *Change) assign(v View, r Rules, nowMs int64) {
 	}
 	made := assign(g.spec(v))
 	for _, m := range g.InOrder() {
-		if old, ok := g.Targets[m.ID]; !ok || !equalTargets(old, made[m.ID]) {
+		if old, ok := g.Targets.Lookup(m.ID); !ok || !equalTargets(old, made[m.ID]) {
 			c.writeTarget(m.ID, made[m.ID])
 		}
 	}
@@ -75,7 +75,7 @@ func equalTargets(a, b assignor.Partitions) bool {
 // Assignor is the assignor that most members ask for, else the default.
 func (g *Group) Assignor(r Rules) string {
 	votes := map[string]int{}
-	for _, m := range g.Members {
+	for _, m := range g.Members.All() {
 		if m.ServerAssignor != nil {
 			votes[*m.ServerAssignor]++
 		}
@@ -95,7 +95,7 @@ func (g *Group) Assignor(r Rules) string {
 func (g *Group) spec(v View) assignor.Spec {
 	s := assignor.Spec{Partitions: map[record.UUID]int32{}}
 	for _, m := range g.InOrder() {
-		x := assignor.Member{ID: m.ID, InstanceID: m.InstanceID, Assigned: g.Targets[m.ID]}
+		x := assignor.Member{ID: m.ID, InstanceID: m.InstanceID, Assigned: g.Targets.Get(m.ID)}
 		for _, name := range g.topicsOf(m) {
 			if t := v.Topic(name); t != nil {
 				x.Topics = append(x.Topics, t.ID)

@@ -57,7 +57,7 @@ func (c *Change) JoinClassic(now Now, j Joining) (m *Member, replaced string, e 
 // classicMemberOf finds the member that a JoinGroup request comes from, or makes it.
 func (c *Change) classicMemberOf(j Joining) (m *Member, replaced string, e *kerr.Error) {
 	if j.InstanceID == nil {
-		if m = c.Group.Members[j.ID]; m == nil {
+		if m = c.Group.Members.Get(j.ID); m == nil {
 			m = newMember(j.ID)
 		}
 		return m, "", nil

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -20,25 +21,25 @@ func TestMayCommit(t *testing.T) {
 	g.put(c)
 	for _, x := range []struct {
 		name string
-		c    Commit
+		c    modern.Commit
 		want *kerr.Error
 	}{
-		{"a member", Commit{MemberID: "m", Epoch: 5, Version: 9}, nil},
-		{"a member, old version", Commit{MemberID: "m", Epoch: 5, Version: 8}, kerr.UnsupportedVersion},
-		{"a member, old version, in a transaction", Commit{MemberID: "m", Epoch: 5, Transactional: true}, nil},
-		{"a member ahead", Commit{MemberID: "m", Epoch: 6, Version: 9}, kerr.StaleMemberEpoch},
-		{"a member ahead, in a transaction", Commit{MemberID: "m", Epoch: 6, Transactional: true}, kerr.IllegalGeneration},
-		{"a classic member, old version", Commit{MemberID: "c", Epoch: 5, Version: 2}, nil},
-		{"a classic member ahead", Commit{MemberID: "c", Epoch: 6, Version: 2}, kerr.IllegalGeneration},
-		{"nobody", Commit{MemberID: "x", Epoch: 5, Version: 9}, kerr.UnknownMemberID},
-		{"from outside", Commit{Epoch: -1, Version: 9}, kerr.UnknownMemberID},
-		{"from outside, in a transaction", Commit{Epoch: -1, Transactional: true}, nil},
+		{"a member", modern.Commit{MemberID: "m", Epoch: 5, Version: 9}, nil},
+		{"a member, old version", modern.Commit{MemberID: "m", Epoch: 5, Version: 8}, kerr.UnsupportedVersion},
+		{"a member, old version, in a transaction", modern.Commit{MemberID: "m", Epoch: 5, Transactional: true}, nil},
+		{"a member ahead", modern.Commit{MemberID: "m", Epoch: 6, Version: 9}, kerr.StaleMemberEpoch},
+		{"a member ahead, in a transaction", modern.Commit{MemberID: "m", Epoch: 6, Transactional: true}, kerr.IllegalGeneration},
+		{"a classic member, old version", modern.Commit{MemberID: "c", Epoch: 5, Version: 2}, nil},
+		{"a classic member ahead", modern.Commit{MemberID: "c", Epoch: 6, Version: 2}, kerr.IllegalGeneration},
+		{"nobody", modern.Commit{MemberID: "x", Epoch: 5, Version: 9}, kerr.UnknownMemberID},
+		{"from outside", modern.Commit{Epoch: -1, Version: 9}, kerr.UnknownMemberID},
+		{"from outside, in a transaction", modern.Commit{Epoch: -1, Transactional: true}, nil},
 	} {
-		if _, got := g.MayCommit(x.c); got != x.want {
+		if got := modern.MayCommit(g.Members, x.c, func(*Member) bool { return true }); got != x.want {
 			t.Errorf("%s: %v, want %v", x.name, got, x.want)
 		}
 	}
-	if _, e := New("empty").MayCommit(Commit{Epoch: -1}); e != nil {
+	if e := modern.MayCommit(New("empty").Members, modern.Commit{Epoch: -1}, func(*Member) bool { return true }); e != nil {
 		t.Errorf("from outside to an empty group: %v", e)
 	}
 	for _, x := range []struct {

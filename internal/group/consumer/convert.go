@@ -66,8 +66,8 @@ func (x Converted) member(generation int32, v View) (*Member, error) {
 // CanBecomeClassic reports whether only members of the classic protocol are left, and any, when one member goes; ""
 // goes for nobody.
 func (g *Group) CanBecomeClassic(without string) bool {
-	n := len(g.Members)
-	if g.Members[without] != nil {
+	n := g.Members.Len()
+	if g.Members.Get(without) != nil {
 		n--
 	}
 	return n > 0 && g.allClassicExcept(without)
@@ -83,7 +83,7 @@ func (g *Group) ToClassic(without string, v View) []Converted {
 		out = append(out, Converted{
 			ID: m.ID, InstanceID: m.InstanceID, ClientID: m.ClientID, ClientHost: m.ClientHost,
 			SessionMs: m.Classic.SessionTimeoutMs, TimeoutMs: m.RebalanceTimeoutMs, Protocols: m.Classic.Protocols,
-			Assignment: embed(v, m, g.Targets[m.ID]),
+			Assignment: embed(v, m, g.Targets.Get(m.ID)),
 		})
 	}
 	return out

@@ -21,7 +21,7 @@ func (g *Group) Describe(v View, r Rules) kmsg.ConsumerGroupDescribeResponseGrou
 		x := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		x.MemberID, x.InstanceID, x.RackID, x.MemberEpoch = m.ID, m.InstanceID, m.RackID, m.Epoch
 		x.ClientID, x.ClientHost, x.SubscribedTopics, x.SubscribedTopicRegex = m.ClientID, m.ClientHost, m.Topics, &m.Regex
-		x.Assignment, x.TargetAssignment = described(v, m.held()), described(v, g.Targets[m.ID])
+		x.Assignment, x.TargetAssignment = described(v, m.held()), described(v, g.Targets.Get(m.ID))
 		x.MemberType = consumerMember
 		if m.IsClassic() {
 			x.MemberType = classicMember

@@ -1,7 +1,6 @@
 package consumer
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/samsalog/samsa/internal/group/assignor"
@@ -26,15 +25,13 @@ type Regex struct {
 
 // Group is one consumer group.
 type Group struct {
-	ID string
-	modern.Progress
-	modern.Roster[*Member]
-	// Targets are what members shall have, by member id.
-	Targets map[string]assignor.Partitions
+	modern.Core[*Member, assignor.Partitions]
 	// Regexes are the resolved ones.
-	Regexes map[string]Regex
+	Regexes *modern.Map[string, Regex]
 	// owners maps partitions to the member that holds them.
-	owners map[place]string
+	owners *modern.Map[place, string]
+	// named and expressions count the members that subscribe by each name and regular expression.
+	named, expressions *modern.Map[string, int]
 	// outdated is set while a record of type 4 stands, which no version since 4.1 reads.
 	outdated bool
 }
@@ -42,27 +39,29 @@ type Group struct {
 // New returns a group of which nothing is written yet.
 func New(id string) *Group {
 	return &Group{
-		ID: id, Progress: modern.Begun(), Roster: modern.NewRoster[*Member](),
-		Targets: map[string]assignor.Partitions{}, Regexes: map[string]Regex{}, owners: map[place]string{},
+		Core:    modern.NewCore[*Member, assignor.Partitions](modern.Consumer, id),
+		Regexes: modern.NewMap[string, Regex](), owners: modern.NewMap[place, string](),
+		named: modern.NewMap[string, int](), expressions: modern.NewMap[string, int](),
 	}
 }
 
-// Clone is a copy that can be changed without the group.
-func (g *Group) Clone() *Group {
+// Fork implements modern.Group.
+func (g *Group) Fork() *Group {
 	c := *g
-	c.Roster, c.Targets, c.Regexes, c.owners = g.Copy(), maps.Clone(g.Targets), maps.Clone(g.Regexes), maps.Clone(g.owners)
+	c.Core, c.Regexes, c.owners = g.ForkCore(), g.Regexes.Fork(), g.owners.Fork()
+	c.named, c.expressions = g.named.Fork(), g.expressions.Fork()
 	return &c
 }
 
 // State is the word that Kafka's tools print.
 func (g *Group) State() string {
 	switch {
-	case len(g.Members) == 0:
+	case g.Members.Len() == 0:
 		return "Empty"
 	case g.Wants():
 		return "Assigning"
 	}
-	for _, m := range g.Members {
+	for _, m := range g.Members.All() {
 		if m.State != Stable || m.Epoch != g.AssignmentEpoch {
 			return "Reconciling"
 		}
@@ -73,7 +72,8 @@ func (g *Group) State() string {
 // put gives a member its place, with what it holds.
 func (g *Group) put(m *Member) {
 	g.release(g.Admit(m))
-	m.eachHeld(func(at place) { g.owners[at] = m.ID })
+	g.subscribe(m, 1)
+	m.eachHeld(func(at place) { g.owners.Set(at, m.ID) })
 }
 
 // drop takes the place of a member away.
@@ -84,9 +84,10 @@ func (g *Group) release(m *Member) {
 	if m == nil {
 		return
 	}
+	g.subscribe(m, -1)
 	m.eachHeld(func(at place) {
-		if g.owners[at] == m.ID {
-			delete(g.owners, at)
+		if g.owners.Get(at) == m.ID {
+			g.owners.Delete(at)
 		}
 	})
 }
@@ -104,7 +105,7 @@ func (m *Member) eachHeld(f func(place)) {
 
 // topicsOf are the names that a member reads: those it names, and what its expression is known to match.
 func (g *Group) topicsOf(m *Member) []string {
-	matched := g.Regexes[m.Regex].Topics
+	matched := g.Regexes.Get(m.Regex).Topics
 	if m.Regex == "" || len(matched) == 0 {
 		return m.Topics
 	}
@@ -113,11 +114,24 @@ func (g *Group) topicsOf(m *Member) []string {
 	return slices.Compact(all)
 }
 
+// subscribe notes that a member reads its topics (by 1), or does not any more (by -1).
+func (g *Group) subscribe(m *Member, by int) {
+	for _, t := range m.Topics {
+		modern.Count(g.named, t, by)
+	}
+	if m.Regex != "" {
+		modern.Count(g.expressions, m.Regex, by)
+	}
+}
+
 // subscribed are the names that any member reads.
 func (g *Group) subscribed() map[string]struct{} {
-	out := map[string]struct{}{}
-	for _, m := range g.Members {
-		for _, t := range g.topicsOf(m) {
+	out := make(map[string]struct{}, g.named.Len())
+	for t := range g.named.Keys() {
+		out[t] = struct{}{}
+	}
+	for x := range g.expressions.Keys() {
+		for _, t := range g.Regexes.Get(x).Topics {
 			out[t] = struct{}{}
 		}
 	}
@@ -126,44 +140,31 @@ func (g *Group) subscribed() map[string]struct{} {
 
 // IsSubscribed reports whether a member reads a topic.
 func (g *Group) IsSubscribed(topic string) bool {
-	for _, m := range g.Members {
-		if _, found := slices.BinarySearch(g.topicsOf(m), topic); found {
+	for x := range g.expressions.Keys() {
+		if _, found := slices.BinarySearch(g.Regexes.Get(x).Topics, topic); found {
+			return true
+		}
+	}
+	return g.named.Get(topic) > 0
+}
+
+// ReadsAny reports whether a member reads one of the topics.
+func (g *Group) ReadsAny(names map[string]struct{}) bool {
+	for t := range g.subscribed() {
+		if _, ok := names[t]; ok {
 			return true
 		}
 	}
 	return false
 }
 
-// ReadsAny reports whether a member reads one of the topics.
-func (g *Group) ReadsAny(names map[string]struct{}) bool {
-	for _, m := range g.Members {
-		for _, t := range g.topicsOf(m) {
-			if _, ok := names[t]; ok {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// expressions are the regular expressions of the members.
-func (g *Group) expressions() map[string]struct{} {
-	out := map[string]struct{}{}
-	for _, m := range g.Members {
-		if m.Regex != "" {
-			out[m.Regex] = struct{}{}
-		}
-	}
-	return out
-}
-
 // HasExpressions reports whether a member subscribes by a regular expression.
-func (g *Group) HasExpressions() bool { return len(g.expressions()) > 0 }
+func (g *Group) HasExpressions() bool { return g.expressions.Len() > 0 }
 
 // Unresolved reports whether a regular expression of a member was not looked up yet.
 func (g *Group) Unresolved() bool {
-	for x := range g.expressions() {
-		if _, ok := g.Regexes[x]; !ok {
+	for x := range g.expressions.Keys() {
+		if _, ok := g.Regexes.Lookup(x); !ok {
 			return true
 		}
 	}
@@ -173,7 +174,7 @@ func (g *Group) Unresolved() bool {
 // classicMembers counts the members of the classic protocol, and for each protocol name those that support it.
 func (g *Group) classicMembers() (n int, supported map[string]int) {
 	supported = map[string]int{}
-	for _, m := range g.Members {
+	for _, m := range g.Members.All() {
 		if m.Classic == nil {
 			continue
 		}
@@ -191,7 +192,7 @@ func (g *Group) classicMembers() (n int, supported map[string]int) {
 
 // allClassicExcept reports whether every member but one speaks the classic protocol; "" excepts nobody.
 func (g *Group) allClassicExcept(id string) bool {
-	for _, m := range g.Members {
+	for _, m := range g.Members.All() {
 		if m.ID != id && m.Classic == nil {
 			return false
 		}

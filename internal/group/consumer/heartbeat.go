@@ -56,7 +56,7 @@ func (c *Change) Heartbeat(now Now, id string, req *kmsg.ConsumerGroupHeartbeatR
 
 // full reports whether there is no room for a member.
 func (c *Change) full(r Rules, id string) bool {
-	return len(c.Group.Members) >= r.MaxSize && c.Group.Members[id] == nil
+	return c.Group.Members.Len() >= r.MaxSize && c.Group.Members.Get(id) == nil
 }
 
 func ownedIn(req *kmsg.ConsumerGroupHeartbeatRequest) Owned {
@@ -100,7 +100,7 @@ func (c *Change) memberOf(id string, instance *string, epoch int32, owned Owned)
 	if instance != nil {
 		return c.staticMemberOf(id, *instance, epoch, owned)
 	}
-	m := c.Group.Members[id]
+	m := c.Group.Members.Get(id)
 	switch {
 	case m != nil:
 		return m, m.checkEpoch(epoch, owned)
@@ -116,7 +116,7 @@ func (c *Change) staticMemberOf(id, instance string, epoch int32, owned Owned) (
 	m := c.Group.Static(instance)
 	switch {
 	case m == nil && epoch == modern.Join:
-		if old := c.Group.Members[id]; old != nil { // it was dynamic, or has another instance id now
+		if old := c.Group.Members.Get(id); old != nil { // it was dynamic, or has another instance id now
 			return old, nil
 		}
 		return newMember(id), nil
@@ -134,8 +134,8 @@ func (c *Change) staticMemberOf(id, instance string, epoch int32, owned Owned) (
 
 // replace gives the place of a static member to another member id.
 func (c *Change) replace(old *Member, id string) *Member {
-	target, hasTarget := c.Group.Targets[old.ID]
-	c.removeMember(old.ID)
+	target, hasTarget := c.Group.Targets.Lookup(old.ID)
+	c.RemoveMember(old.ID)
 	next := *old
 	next.ID, next.Epoch, next.PreviousEpoch = id, modern.Join, modern.Join
 	c.writeInfo(&next)
@@ -143,7 +143,7 @@ func (c *Change) replace(old *Member, id string) *Member {
 		c.writeTarget(id, target)
 	}
 	c.writeCurrent(&next)
-	return c.Group.Members[id]
+	return c.Group.Members.Get(id)
 }
 
 // checkEpoch fences a member that has missed something (CONSUMER-5).
@@ -159,7 +159,7 @@ func (m *Member) checkEpoch(epoch int32, owned Owned) *kerr.Error {
 
 // advance takes over what a member says of itself, and takes the group and it as far as that leads.
 func (c *Change) advance(now Now, m *Member, info Info, owned Owned) *Member {
-	if c.Group.Members[m.ID] == nil || !info.equal(m.Info) {
+	if c.Group.Members.Get(m.ID) == nil || !info.equal(m.Info) {
 		next := *m
 		next.Info = info
 		c.writeInfo(&next)
@@ -167,7 +167,7 @@ func (c *Change) advance(now Now, m *Member, info Info, owned Owned) *Member {
 	bump := !slices.Equal(info.Topics, m.Topics)
 	if info.Regex != m.Regex {
 		c.dropRegex(m.Regex)
-		_, resolved := c.Group.Regexes[info.Regex]
+		_, resolved := c.Group.Regexes.Lookup(info.Regex)
 		bump = bump || resolved || info.Regex == ""
 	}
 	switch {
@@ -179,15 +179,15 @@ func (c *Change) advance(now Now, m *Member, info Info, owned Owned) *Member {
 	if c.mayAssign(now.Rules, now.Ms) {
 		c.assign(now.View, now.Rules, now.Ms)
 	}
-	return c.reconcile(now.View, c.Group.Members[m.ID], owned)
+	return c.reconcile(now.View, c.Group.Members.Get(m.ID), owned)
 }
 
 // dropRegex forgets what an expression matched when nobody subscribes by it any more.
 func (c *Change) dropRegex(expression string) {
-	if _, resolved := c.Group.Regexes[expression]; !resolved {
+	if _, resolved := c.Group.Regexes.Lookup(expression); !resolved {
 		return
 	}
-	if _, used := c.Group.expressions()[expression]; !used {
+	if c.Group.expressions.Get(expression) == 0 {
 		c.removeRegex(expression)
 	}
 }
@@ -204,8 +204,8 @@ func compile(expression string) (*regexp.Regexp, error) {
 // reason for a new assignment.
 func (c *Change) Resolve(v View, nowMs int64) {
 	changed := false
-	for _, x := range sortedKeys(c.Group.expressions()) {
-		old, known := c.Group.Regexes[x]
+	for _, x := range slices.Sorted(c.Group.expressions.Keys()) {
+		old, known := c.Group.Regexes.Lookup(x)
 		topics := matching(v, x)
 		if known && slices.Equal(topics, old.Topics) {
 			continue

@@ -1,13 +1,8 @@
 package consumer
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/samsalog/samsa/internal/group/modern"
 )
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // Away notes that a static member leaves for a while. It keeps its partitions, except those that it was to give up.
 // Its session goes on.
@@ -22,11 +17,11 @@ func (c *Change) Away(m *Member) {
 // Remove takes members out of the group. A group without members has no assignment to wait for.
 func (c *Change) Remove(v View, members ...*Member) {
 	for _, m := range members {
-		c.removeMember(m.ID)
+		c.RemoveMember(m.ID)
 		c.dropRegex(m.Regex)
 	}
 	c.bump(v)
-	if len(c.Group.Members) == 0 {
+	if c.Group.Members.Len() == 0 {
 		c.writeTargetMetadata(c.Group.Epoch, 0)
 	}
 }

@@ -2,7 +2,9 @@ package consumer
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -54,7 +56,7 @@ func (w *world) setTopics(partitions ...int) {
 
 func (w *world) commit(c *Change) {
 	for _, r := range c.Records {
-		if err := w.group.Apply(r.Key, r.Value); err != nil {
+		if err := w.group.read(r.Key, r.Value); err != nil {
 			w.t.Fatal(err)
 		}
 	}
@@ -98,7 +100,7 @@ func (w *world) beat(p *peer, lost bool) {
 // check tests what holds at any time: nobody reads what another reads (CONSUMER-2), and the epochs are in order.
 func (w *world) check() {
 	seen := map[place]string{}
-	for id, m := range w.group.Members {
+	for id, m := range w.group.Members.All() {
 		for _, held := range []Partitions{m.Assigned, m.Revoking} {
 			held.each(func(t record.UUID, x, _ int32) {
 				if other := seen[place{t, x}]; other != "" {
@@ -146,7 +148,7 @@ func (w *world) join(*rapid.T) {
 func (w *world) leave(*rapid.T) {
 	if p := w.pick(); p != nil {
 		delete(w.peers, p.id)
-		if m := w.group.Members[p.id]; m != nil {
+		if m := w.group.Members.Get(p.id); m != nil {
 			c := Begin(w.group)
 			c.Remove(w.view, m)
 			w.commit(c)
@@ -199,14 +201,14 @@ func TestGroupsSettle(t *testing.T) {
 				continue
 			}
 			for x := range topic.Partitions {
-				if _, held := w.group.owners[place{topic.ID, int32(x)}]; !held {
+				if _, held := w.group.owners.Lookup(place{topic.ID, int32(x)}); !held {
 					rt.Fatalf("nobody reads %s-%d", name, x)
 				}
 			}
 		}
 		again := New("g")
 		for _, r := range w.log {
-			if err := again.Apply(r.Key, r.Value); err != nil {
+			if err := again.read(r.Key, r.Value); err != nil {
 				rt.Fatal(err)
 			}
 		}
@@ -223,3 +225,5 @@ func TestGroupsSettle(t *testing.T) {
 		}
 	})
 }
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -32,7 +32,7 @@ func (c *Change) reconcile(v View, m *Member, owned Owned) *Member {
 	}
 	if !next.sameAssignment(m) {
 		c.writeCurrent(next)
-		return c.Group.Members[next.ID]
+		return c.Group.Members.Get(next.ID)
 	}
 	return m
 }
@@ -85,7 +85,7 @@ func (g *Group) strip(v View, m *Member, owned Owned) *Member {
 func (g *Group) next(v View, m *Member, owned Owned) *Member {
 	out, reads := *m, g.reads(v, m)
 	kept, revoking, gained, unreleased := Partitions{}, Partitions{}, Partitions{}, false
-	target := g.Targets[m.ID]
+	target := g.Targets.Get(m.ID)
 	m.Assigned.each(func(t record.UUID, x, epoch int32) {
 		if _, stays := slices.BinarySearch(target[t], x); stays && reads(t) {
 			kept.put(t, x, epoch)
@@ -98,7 +98,7 @@ func (g *Group) next(v View, m *Member, owned Owned) *Member {
 			continue
 		}
 		for _, x := range xs {
-			owner, held := g.owners[place{t, x}]
+			owner, held := g.owners.Lookup(place{t, x})
 			switch {
 			case kept.has(t, x):
 			case held && owner != m.ID:
@@ -124,9 +124,9 @@ func (g *Group) next(v View, m *Member, owned Owned) *Member {
 
 // waits reports whether something of a member's target is still held by another.
 func (g *Group) waits(m *Member) bool {
-	for t, xs := range g.Targets[m.ID] {
+	for t, xs := range g.Targets.Get(m.ID) {
 		for _, x := range xs {
-			if owner, held := g.owners[place{t, x}]; held && owner != m.ID {
+			if owner, held := g.owners.Lookup(place{t, x}); held && owner != m.ID {
 				return true
 			}
 		}

@@ -1,28 +1,17 @@
 package consumer
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/samsalog/samsa/internal/coord"
 	"github.com/samsalog/samsa/internal/group/assignor"
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 )
 
-// The record types of consumer groups.
-const (
-	typeGroup    = 3
-	typeTopics   = 4
-	typeMember   = 5
-	typeTarget   = 6
-	typeTargetOf = 7
-	typeCurrent  = 8
-	typeRegex    = 16
-)
-
 func (c *Change) writeGroup(epoch int32, hash int64) {
-	c.Write(&stored.ConsumerGroupMetadataKey{GroupID: c.Group.ID}, &stored.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: hash})
+	c.Put(modern.GroupPart, "", &stored.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: hash})
 	if c.Group.outdated {
 		c.Write(&stored.ConsumerGroupPartitionMetadataKey{GroupID: c.Group.ID}, nil)
 	}
@@ -44,11 +33,11 @@ func (c *Change) writeInfo(m *Member) {
 		}
 		v.ClassicMemberMetadata = &k
 	}
-	c.Write(&stored.ConsumerGroupMemberMetadataKey{GroupID: c.Group.ID, MemberID: m.ID}, &v)
+	c.Put(modern.InfoPart, m.ID, &v)
 }
 
 func (c *Change) writeTargetMetadata(epoch int32, timestampMs int64) {
-	c.Write(&stored.ConsumerGroupTargetAssignmentMetadataKey{GroupID: c.Group.ID},
+	c.Put(modern.AssignmentPart, "",
 		&stored.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: timestampMs})
 }
 
@@ -59,14 +48,14 @@ func (c *Change) writeTarget(member string, p assignor.Partitions) {
 		x.TopicID, x.Partitions = t, p[t]
 		v.TopicPartitions = append(v.TopicPartitions, x)
 	}
-	c.Write(&stored.ConsumerGroupTargetAssignmentMemberKey{GroupID: c.Group.ID, MemberID: member}, &v)
+	c.Put(modern.TargetPart, member, &v)
 }
 
 func (c *Change) writeCurrent(m *Member) {
 	v := stored.NewConsumerGroupCurrentMemberAssignmentValue()
 	v.MemberEpoch, v.PreviousMemberEpoch, v.State = m.Epoch, m.PreviousEpoch, int8(m.State)
 	v.AssignedPartitions, v.PartitionsPendingRevocation = storedPartitions(m.Assigned), storedPartitions(m.Revoking)
-	c.Write(&stored.ConsumerGroupCurrentMemberAssignmentKey{GroupID: c.Group.ID, MemberID: m.ID}, &v)
+	c.Put(modern.CurrentPart, m.ID, &v)
 }
 
 type storedTopic = stored.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions
@@ -90,47 +79,17 @@ func (c *Change) writeRegex(expression string, x Regex) {
 		&stored.ConsumerGroupRegularExpressionValue{Topics: x.Topics, Version: x.Version, Timestamp: x.TimestampMs})
 }
 
-func (c *Change) removeCurrent(member string) {
-	c.Write(&stored.ConsumerGroupCurrentMemberAssignmentKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-func (c *Change) removeTarget(member string) {
-	c.Write(&stored.ConsumerGroupTargetAssignmentMemberKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-func (c *Change) removeInfo(member string) {
-	c.Write(&stored.ConsumerGroupMemberMetadataKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
 func (c *Change) removeRegex(expression string) {
 	c.Write(&stored.ConsumerGroupRegularExpressionKey{GroupID: c.Group.ID, RegularExpression: expression}, nil)
-}
-
-// removeMember removes what is stored of a member.
-func (c *Change) removeMember(member string) {
-	c.removeCurrent(member)
-	c.removeTarget(member)
-	c.removeInfo(member)
 }
 
 // Tombstones remove every record of a group, in Kafka's order.
 func (g *Group) Tombstones() []coord.Record {
 	c := Begin(g)
-	ids := slices.Sorted(maps.Keys(g.Members))
-	for _, id := range ids {
-		c.removeCurrent(id)
+	var others []stored.Message
+	for _, x := range slices.Sorted(g.Regexes.Keys()) {
+		others = append(others, &stored.ConsumerGroupRegularExpressionKey{GroupID: g.ID, RegularExpression: x})
 	}
-	for _, id := range ids {
-		c.removeTarget(id)
-	}
-	c.Write(&stored.ConsumerGroupTargetAssignmentMetadataKey{GroupID: g.ID}, nil)
-	for _, id := range ids {
-		c.removeInfo(id)
-	}
-	for _, x := range slices.Sorted(maps.Keys(g.Regexes)) {
-		c.removeRegex(x)
-	}
-	c.Write(&stored.ConsumerGroupPartitionMetadataKey{GroupID: g.ID}, nil)
-	c.Write(&stored.ConsumerGroupMetadataKey{GroupID: g.ID}, nil)
+	c.RemoveAll(append(others, &stored.ConsumerGroupPartitionMetadataKey{GroupID: g.ID})...)
 	return c.Records
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 )
@@ -29,7 +31,7 @@ func TestRecordsAreThoseOfKafka(t *testing.T) {
 			if k.APIKey() < typeGroup {
 				continue
 			}
-			if err := g.Apply(r.Key, r.Value); err != nil {
+			if err := g.read(r.Key, r.Value); err != nil {
 				t.Fatal(err)
 			}
 			c := Begin(g)
@@ -46,7 +48,7 @@ func TestRecordsAreThoseOfKafka(t *testing.T) {
 			t.Errorf("%d records of type %d were compared, want 2 or more", compared[want], want)
 		}
 	}
-	if g.State() != "Empty" || g.Epoch != 3 || g.AssignmentEpoch != 3 || len(g.Targets) != 0 {
+	if g.State() != "Empty" || g.Epoch != 3 || g.AssignmentEpoch != 3 || g.Targets.Len() != 0 {
 		t.Errorf("the group in the end: %+v", g)
 	}
 }
@@ -60,22 +62,22 @@ func rewrite(c *Change, key stored.Message, tombstone bool) {
 		c.writeTargetMetadata(c.Group.AssignmentEpoch, c.Group.AssignmentMs)
 	case *stored.ConsumerGroupMemberMetadataKey:
 		if tombstone {
-			c.removeInfo(k.MemberID)
+			c.Put(modern.InfoPart, k.MemberID, nil)
 			return
 		}
-		c.writeInfo(c.Group.Members[k.MemberID])
+		c.writeInfo(c.Group.Members.Get(k.MemberID))
 	case *stored.ConsumerGroupTargetAssignmentMemberKey:
 		if tombstone {
-			c.removeTarget(k.MemberID)
+			c.Put(modern.TargetPart, k.MemberID, nil)
 			return
 		}
-		c.writeTarget(k.MemberID, c.Group.Targets[k.MemberID])
+		c.writeTarget(k.MemberID, c.Group.Targets.Get(k.MemberID))
 	case *stored.ConsumerGroupCurrentMemberAssignmentKey:
 		if tombstone {
-			c.removeCurrent(k.MemberID)
+			c.Put(modern.CurrentPart, k.MemberID, nil)
 			return
 		}
-		c.writeCurrent(c.Group.Members[k.MemberID])
+		c.writeCurrent(c.Group.Members.Get(k.MemberID))
 	}
 }
 
@@ -83,7 +85,7 @@ func rewrite(c *Change, key stored.Message, tombstone bool) {
 func TestApplyOddRecords(t *testing.T) {
 	g := New("g")
 	apply := func(key stored.Message, value []byte) error {
-		return g.Apply(encoded(stored.AppendKey(nil, key)), value)
+		return g.read(encoded(stored.AppendKey(nil, key)), value)
 	}
 	for name, key := range map[string]stored.Message{
 		"group": &stored.ConsumerGroupMetadataKey{}, "member": &stored.ConsumerGroupMemberMetadataKey{},
@@ -100,7 +102,7 @@ func TestApplyOddRecords(t *testing.T) {
 	if err := apply(&stored.GroupMetadataKey{}, nil); err == nil {
 		t.Error("a record of a classic group is no error")
 	}
-	if err := apply(&stored.ConsumerGroupCurrentMemberAssignmentKey{MemberID: "nobody"}, nil); err != nil || len(g.Members) != 0 {
+	if err := apply(&stored.ConsumerGroupCurrentMemberAssignmentKey{MemberID: "nobody"}, nil); err != nil || g.Members.Len() != 0 {
 		t.Errorf("a tombstone about nobody: %v, %v", err, g.Members)
 	}
 	v := stored.NewConsumerGroupPartitionMetadataValue()
@@ -119,4 +121,22 @@ func encoded(b []byte, err error) []byte {
 		panic(err)
 	}
 	return b
+}
+
+// The record types of consumer groups.
+const (
+	typeGroup    = 3
+	typeMember   = 5
+	typeTarget   = 6
+	typeTargetOf = 7
+	typeCurrent  = 8
+)
+
+// read applies a record as it stands in the log.
+func (g *Group) read(key, value []byte) error {
+	k, v, err := coord.Replayed{Key: key, Value: value}.Decode(stored.NewGroupKey, stored.NewGroupValue)
+	if err != nil {
+		return err
+	}
+	return g.Apply(k, v)
 }

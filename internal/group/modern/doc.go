@@ -3,9 +3,10 @@
 //
 // # What it owns
 //
-// Draft is a group that is being changed: a copy, and the records that bring the group there. Roster is who the members
-// are. Progress is how far the group has come; CheckEpoch is by which epochs a member may go on. The protocols
-// themselves, and their records, are their packages'.
+// Core is what every such group has: Roster, its members; Progress, how far it has come; the targets; the keys and tombstones
+// of the five Parts that these are stored in. Draft is a group that is being changed: a fork, and the records that bring the
+// group there. CheckEpoch, MayCommit and MayFetch are what a member may do with an epoch. The protocols themselves, and the
+// values of their records, are their packages'.
 //
 // # Data in and out
 //
@@ -15,6 +16,7 @@
 //
 //   - MODERN-1: what a Draft has become is what the group becomes when the Draft's records are applied to it.
 //   - MODERN-2: an instance id names the member that took it last, and nobody when that one has gone.
+//   - MODERN-3: a Draft costs what it changes, not what the group holds.
 //
 // # Concurrency
 //

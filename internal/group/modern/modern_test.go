@@ -3,29 +3,35 @@ package modern
 import (
 	"bytes"
 	"errors"
+	"maps"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/samsalog/samsa/internal/coord"
 	"github.com/samsalog/samsa/internal/stored"
 )
 
 // epochs is a group of nothing but an epoch, in records of consumer groups.
-type epochs struct{ epoch int32 }
+type epochs struct {
+	Core[*person, int]
+	epoch int32
+}
 
-func (e *epochs) Clone() *epochs { c := *e; return &c }
+func (e *epochs) Fork() *epochs { c := *e; return &c }
 
-func (e *epochs) Apply(_, value []byte) error {
-	if value == nil {
+func (e *epochs) Apply(key, value stored.Message) error {
+	switch v := value.(type) {
+	case nil:
 		e.epoch = 0
-		return nil
-	}
-	v, err := Decode[*stored.ConsumerGroupMetadataValue](value, 3)
-	if err == nil {
+	case *stored.ConsumerGroupMetadataValue:
 		e.epoch = v.Epoch
+	default:
+		return Foreign(key)
 	}
-	return err
+	return nil
 }
 
 // What is written changes the copy and leaves the group as it was; the records bring the group to where the copy is.
@@ -47,7 +53,8 @@ func TestDraft(t *testing.T) {
 		t.Errorf("a tombstone: %v, %v", d.Group, d.Records[2])
 	}
 	for _, r := range d.Records[:2] {
-		if err := g.Apply(r.Key, r.Value); err != nil {
+		k, v, err := coord.Replayed{Key: r.Key, Value: r.Value}.Decode(stored.NewGroupKey, stored.NewGroupValue)
+		if err := errors.Join(err, g.Apply(k, v)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -58,18 +65,6 @@ func TestDraft(t *testing.T) {
 	d.Write(&stored.ConsumerGroupMetadataKey{GroupID: strings.Repeat("g", 40_000)}, &stored.ConsumerGroupMetadataValue{Epoch: 7})
 	if d.Records[3].Err == nil || !errors.Is(d.Records[4].Err, stored.ErrTooLong) || d.Group.epoch != 0 {
 		t.Errorf("records that cannot be read back or encoded: %v; %v; drafted %v", d.Records[3].Err, d.Records[4].Err, d.Group)
-	}
-}
-
-func TestDecode(t *testing.T) {
-	value := encoded(stored.AppendValue(nil, &stored.ConsumerGroupMetadataValue{Epoch: 7}, 0))
-	if _, err := Decode[*stored.ShareGroupMetadataValue](value, 3); !errors.Is(err, errValueType) {
-		t.Errorf("a value of another type: %v", err)
-	}
-	for n := range value {
-		if _, err := Decode[*stored.ConsumerGroupMetadataValue](value[:n], 3); err == nil {
-			t.Errorf("%d of %d bytes are no error", n, len(value))
-		}
 	}
 }
 
@@ -93,11 +88,12 @@ func TestRoster(t *testing.T) {
 	}
 	c := &person{"c", "i"}
 	r.Admit(c)
-	before := r.Copy()
+	before := r
+	r = r.fork()
 	if r.Dismiss("a") != a || r.Static("i") != c {
 		t.Error("the one before takes the instance id of the next away")
 	}
-	if before.Members["a"] != a {
+	if before.Members.Get("a") != a {
 		t.Error("the copy changes with the roster")
 	}
 	moved := &person{"c", "j"}
@@ -162,9 +158,26 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-func encoded(b []byte, err error) []byte {
-	if err != nil {
-		panic(err)
+// A fork, and a fork of that, behave as copies of a plain map do.
+func TestMap(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	forks, plain := []*Map[int, int]{NewMap[int, int]()}, []map[int]int{{}}
+	for step := range 400 {
+		m, want, k := forks[len(forks)-1], plain[len(plain)-1], random.IntN(20)
+		switch {
+		case step%50 == 49:
+			forks, plain = append(forks, m.Fork()), append(plain, maps.Clone(want))
+		case random.IntN(3) == 0:
+			m.Delete(k)
+			delete(want, k)
+		default:
+			m.Set(k, step)
+			want[k] = step
+		}
+		for i, m := range forks {
+			if got := maps.Collect(m.All()); !maps.Equal(got, plain[i]) || m.Len() != len(got) || m.Get(k) != got[k] {
+				t.Fatalf("step %d, fork %d: %v of length %d, want %v", step, i, got, m.Len(), plain[i])
+			}
+		}
 	}
-	return b
 }

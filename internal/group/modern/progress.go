@@ -32,6 +32,14 @@ type Progress struct {
 // Begun is the progress of a group of which nothing is written.
 func Begun() Progress { return Progress{Epoch: FirstEpoch, AssignmentEpoch: FirstEpoch} }
 
+// Raised takes in the group's own record.
+func (p *Progress) Raised(epoch int32, metadataHash int64) {
+	p.Epoch, p.MetadataHash, p.Dead = epoch, metadataHash, false
+}
+
+// Standing is the progress of a group of any protocol.
+func (p *Progress) Standing() Progress { return *p }
+
 // Assigned notes that a target assignment was made for an epoch.
 func (p *Progress) Assigned(epoch int32, ms int64) { p.AssignmentEpoch, p.AssignmentMs = epoch, ms }
 

@@ -34,7 +34,7 @@ func (c *Change) assign(v view.View, nowMs int64) {
 	var readers []*reader
 	assignable := map[record.UUID][]int32{}
 	for _, m := range g.InOrder() {
-		x := &reader{id: m.ID, topics: map[record.UUID]struct{}{}, had: g.Targets[m.ID]}
+		x := &reader{id: m.ID, topics: map[record.UUID]struct{}{}, had: g.Targets.Get(m.ID)}
 		for _, name := range m.Topics {
 			if t := v.Topic(name); t != nil {
 				x.topics[t.ID] = struct{}{}
@@ -45,7 +45,7 @@ func (c *Change) assign(v view.View, nowMs int64) {
 	}
 	simple(readers, assignable)
 	for _, x := range readers {
-		if old, ok := g.Targets[x.id]; !ok || !equal(old, x.gets) {
+		if old, ok := g.Targets.Lookup(x.id); !ok || !equal(old, x.gets) {
 			c.writeTarget(x.id, x.gets)
 		}
 	}
@@ -54,11 +54,11 @@ func (c *Change) assign(v view.View, nowMs int64) {
 
 // unassigned reports whether there are partitions that members read, that have a state, and that nobody was assigned.
 func (g *Group) unassigned(v view.View) bool {
-	if len(g.Members) == 0 || len(g.Partitions.Initialized) == 0 {
+	if g.Members.Len() == 0 || len(g.Partitions.Initialized) == 0 {
 		return false
 	}
 	assigned := map[record.UUID][]int32{}
-	for _, target := range g.Targets {
+	for _, target := range g.Targets.All() {
 		for id, partitions := range target {
 			assigned[id] = append(assigned[id], partitions...)
 		}

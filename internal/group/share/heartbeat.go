@@ -39,7 +39,7 @@ type Beaten struct {
 // Heartbeat takes the request of a member that joins (epoch 0) or stays. The request was checked as far as that can be
 // done without the group.
 func (c *Change) Heartbeat(now Now, req *kmsg.ShareGroupHeartbeatRequest) (Beaten, *kerr.Error) {
-	if len(c.Group.Members) >= now.Rules.MaxSize && c.Group.Members[req.MemberID] == nil {
+	if c.Group.Members.Len() >= now.Rules.MaxSize && c.Group.Members.Get(req.MemberID) == nil {
 		return Beaten{}, kerr.GroupMaxSizeReached
 	}
 	before, e := c.memberOf(req)
@@ -65,7 +65,7 @@ func (c *Change) Heartbeat(now Now, req *kmsg.ShareGroupHeartbeatRequest) (Beate
 
 // memberOf finds the member that a heartbeat comes from, or makes it if it joins.
 func (c *Change) memberOf(req *kmsg.ShareGroupHeartbeatRequest) (*Member, *kerr.Error) {
-	m := c.Group.Members[req.MemberID]
+	m := c.Group.Members.Get(req.MemberID)
 	switch {
 	case m == nil && req.MemberEpoch == Join:
 		return newMember(strings.Clone(req.MemberID)), nil
@@ -80,11 +80,11 @@ func (c *Change) takeInfo(now Now, m *Member, req *kmsg.ShareGroupHeartbeatReque
 	next := *m
 	next.Info = said(m.Info, req)
 	next.ClientID, next.ClientHost = now.Client, now.Host
-	if next.Info.equal(m.Info) && c.Group.Members[m.ID] != nil {
+	if next.Info.equal(m.Info) && c.Group.Members.Get(m.ID) != nil {
 		return m, false
 	}
 	c.writeInfo(&next)
-	return c.Group.Members[m.ID], !slices.Equal(next.Topics, m.Topics)
+	return c.Group.Members.Get(m.ID), !slices.Equal(next.Topics, m.Topics)
 }
 
 // follow gives a member what the present assignment has for it, of the topics that it reads.
@@ -98,7 +98,7 @@ func (c *Change) follow(v view.View, m *Member, reads bool) *Member {
 		next.Epoch, next.PreviousEpoch, next.state = epoch, m.Epoch, stable
 	}
 	next.Assigned = assignor.Partitions{}
-	for id, partitions := range c.Group.Targets[m.ID] {
+	for id, partitions := range c.Group.Targets.Get(m.ID) {
 		if name, ok := v.Name(id); ok {
 			if _, reads := slices.BinarySearch(m.Topics, name); reads {
 				next.Assigned[id] = partitions
@@ -109,7 +109,7 @@ func (c *Change) follow(v view.View, m *Member, reads bool) *Member {
 		return m
 	}
 	c.writeCurrent(&next)
-	return c.Group.Members[m.ID]
+	return c.Group.Members.Get(m.ID)
 }
 
 // beginMissing has states begun of the partitions that members read and that have none (SHARE-4). Where a group meets a

@@ -91,13 +91,14 @@ func (w *world) view() view.View { return view.View{Topics: w.topics} }
 // commit applies what a change decided, and checks that this is what it said (SHARE-1).
 func (w *world) commit(c *Change) {
 	w.t.Helper()
+	drafted := shown(c.Group)
 	for _, r := range c.Records {
-		if err := w.group.Apply(r.Key, r.Value); err != nil {
+		if err := w.group.read(r.Key, r.Value); err != nil {
 			w.t.Fatal(err)
 		}
 	}
 	w.records = append(w.records, c.Records...)
-	if got, want := fmt.Sprint(shown(w.group)), fmt.Sprint(shown(c.Group)); got != want {
+	if got, want := fmt.Sprint(shown(w.group)), fmt.Sprint(drafted); got != want {
 		w.t.Fatalf("the records lead to %s, the change to %s", got, want)
 	}
 }
@@ -106,7 +107,7 @@ func (w *world) commit(c *Change) {
 func shown(g *Group) string {
 	out := fmt.Sprintf("%s %d/%d %d %x %+v dead %v", g.ID, g.Epoch, g.AssignmentEpoch, g.AssignmentMs, g.MetadataHash, g.Partitions, g.Dead)
 	for _, m := range g.InOrder() {
-		out += fmt.Sprintf(" [%s %d<%d %d %v reads %v has %v shall %v]", m.ID, m.Epoch, m.PreviousEpoch, m.state, m.ClientHost, m.Topics, m.Assigned, g.Targets[m.ID])
+		out += fmt.Sprintf(" [%s %d<%d %d %v reads %v has %v shall %v]", m.ID, m.Epoch, m.PreviousEpoch, m.state, m.ClientHost, m.Topics, m.Assigned, g.Targets.Get(m.ID))
 	}
 	return out
 }
@@ -172,6 +173,6 @@ func (w *world) persist(refuse map[place]int16) {
 func (w *world) leave(member string) {
 	w.t.Helper()
 	c := Begin(w.group)
-	c.Remove(w.view(), w.group.Members[member])
+	c.Remove(w.view(), w.group.Members.Get(member))
 	w.commit(c)
 }

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -136,7 +137,7 @@ func (m *model) restart(t *rapid.T) {
 	})
 	g := New("g")
 	for _, r := range m.records {
-		if err := g.Apply(r.Key, r.Value); err != nil {
+		if err := g.read(r.Key, r.Value); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -153,10 +154,10 @@ func (m *model) check(t *rapid.T) {
 		t.Fatalf("epochs: %d after %d, assignment %d", g.Epoch, m.epoch, g.AssignmentEpoch)
 	}
 	m.epoch = g.Epoch
-	if len(g.Members) != len(m.members) || len(g.Targets) > len(g.Members) {
+	if g.Members.Len() != len(m.members) || g.Targets.Len() > g.Members.Len() {
 		t.Fatalf("members: %s", shown(g))
 	}
-	for id, x := range g.Members {
+	for id, x := range g.Members.All() {
 		for topic, partitions := range x.Assigned {
 			if t1 := m.topics.ByID(topic); t1 != nil {
 				if !slices.Contains(m.reads[id], t1.Name) {
@@ -194,7 +195,7 @@ func (m *model) rest(t *rapid.T) {
 		}
 	}
 	got, want := Topics{}, Topics{}
-	for id, x := range g.Members {
+	for id, x := range g.Members.All() {
 		for topic, partitions := range x.Assigned {
 			got.add(topic, "", partitions...)
 		}
@@ -238,7 +239,7 @@ func FuzzApply(f *testing.F) {
 	f.Add([]byte{}, []byte{})
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		g := New("g")
-		if err := g.Apply(key, value); err == nil && len(key) >= 2 {
+		if err := g.read(key, value); err == nil && len(key) >= 2 {
 			if n := binary.BigEndian.Uint16(key); n < typeMember || n > typePartitions {
 				t.Errorf("a record of type %d is taken", n)
 			}
@@ -246,4 +247,19 @@ func FuzzApply(f *testing.F) {
 			_ = g.Tombstones()
 		}
 	})
+}
+
+// The record types of share groups.
+const (
+	typeMember     = 10
+	typePartitions = 15
+)
+
+// read applies a record as it stands in the log.
+func (g *Group) read(key, value []byte) error {
+	k, v, err := coord.Replayed{Key: key, Value: value}.Decode(stored.NewGroupKey, stored.NewGroupValue)
+	if err != nil {
+		return err
+	}
+	return g.Apply(k, v)
 }

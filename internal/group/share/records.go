@@ -1,36 +1,24 @@
 package share
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/samsalog/samsa/internal/coord"
 	"github.com/samsalog/samsa/internal/group/assignor"
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/stored"
 )
 
-// The record types of share groups.
-const (
-	typeMember     = 10
-	typeGroup      = 11
-	typeTarget     = 12
-	typeTargetOf   = 13
-	typeCurrent    = 14
-	typePartitions = 15
-)
-
 func (c *Change) writeGroup(epoch int32, hash int64) {
-	c.Write(&stored.ShareGroupMetadataKey{GroupID: c.Group.ID}, &stored.ShareGroupMetadataValue{Epoch: epoch, MetadataHash: hash})
+	c.Put(modern.GroupPart, "", &stored.ShareGroupMetadataValue{Epoch: epoch, MetadataHash: hash})
 }
 
 func (c *Change) writeInfo(m *Member) {
 	v := stored.NewShareGroupMemberMetadataValue()
 	v.RackID, v.ClientID, v.ClientHost, v.SubscribedTopicNames = m.RackID, m.ClientID, m.ClientHost, m.Topics
-	c.Write(&stored.ShareGroupMemberMetadataKey{GroupID: c.Group.ID, MemberID: m.ID}, &v)
+	c.Put(modern.InfoPart, m.ID, &v)
 }
 
 func (c *Change) writeTargetMetadata(epoch int32, timestampMs int64) {
-	c.Write(&stored.ShareGroupTargetAssignmentMetadataKey{GroupID: c.Group.ID},
+	c.Put(modern.AssignmentPart, "",
 		&stored.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: timestampMs})
 }
 
@@ -41,7 +29,7 @@ func (c *Change) writeTarget(member string, p assignor.Partitions) {
 		x.TopicID, x.Partitions = t, p[t]
 		v.TopicPartitions = append(v.TopicPartitions, x)
 	}
-	c.Write(&stored.ShareGroupTargetAssignmentMemberKey{GroupID: c.Group.ID, MemberID: member}, &v)
+	c.Put(modern.TargetPart, member, &v)
 }
 
 func (c *Change) writeCurrent(m *Member) {
@@ -52,7 +40,7 @@ func (c *Change) writeCurrent(m *Member) {
 		x.TopicID, x.Partitions = t, m.Assigned[t]
 		v.AssignedPartitions = append(v.AssignedPartitions, x)
 	}
-	c.Write(&stored.ShareGroupCurrentMemberAssignmentKey{GroupID: c.Group.ID, MemberID: m.ID}, &v)
+	c.Put(modern.CurrentPart, m.ID, &v)
 }
 
 type storedTopic = stored.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo
@@ -83,33 +71,9 @@ func storedTopics(t Topics) []storedTopic {
 	return out
 }
 
-func (c *Change) removeCurrent(member string) {
-	c.Write(&stored.ShareGroupCurrentMemberAssignmentKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-func (c *Change) removeTarget(member string) {
-	c.Write(&stored.ShareGroupTargetAssignmentMemberKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-func (c *Change) removeInfo(member string) {
-	c.Write(&stored.ShareGroupMemberMetadataKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
 // Tombstones remove every record of a group, in Kafka's order.
 func (g *Group) Tombstones() []coord.Record {
 	c := Begin(g)
-	ids := slices.Sorted(maps.Keys(g.Members))
-	for _, id := range ids {
-		c.removeCurrent(id)
-	}
-	for _, id := range ids {
-		c.removeTarget(id)
-	}
-	c.Write(&stored.ShareGroupTargetAssignmentMetadataKey{GroupID: g.ID}, nil)
-	for _, id := range ids {
-		c.removeInfo(id)
-	}
-	c.Write(&stored.ShareGroupStatePartitionMetadataKey{GroupID: g.ID}, nil)
-	c.Write(&stored.ShareGroupMetadataKey{GroupID: g.ID}, nil)
+	c.RemoveAll(&stored.ShareGroupStatePartitionMetadataKey{GroupID: g.ID})
 	return c.Records
 }

@@ -2,7 +2,6 @@ package streams
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/stored"
@@ -11,58 +10,53 @@ import (
 // errTopology means that a stored topology has a negative epoch, or two subtopologies of one id.
 var errTopology = errors.New("a topology that no member can have given")
 
-// Apply takes one record of the group into its state; a nil value is a tombstone. Compaction may have removed the
-// record before the one that comes, so a record about something unknown is no error. A value that cannot be read is.
-func (g *Group) Apply(key, value []byte) error {
-	k, err := stored.DecodeKey(key, stored.NewGroupKey)
-	if err != nil {
-		return err
-	}
-	switch k := k.(type) {
-	case *stored.StreamsGroupMetadataKey:
-		return g.applyGroup(value)
-	case *stored.StreamsGroupMemberMetadataKey:
-		return g.applyInfo(k.MemberID, value)
-	case *stored.StreamsGroupTargetAssignmentMetadataKey:
-		return g.applyTargetMetadata(value)
-	case *stored.StreamsGroupTargetAssignmentMemberKey:
-		return g.applyTarget(k.MemberID, value)
-	case *stored.StreamsGroupCurrentMemberAssignmentKey:
-		return g.applyCurrent(k.MemberID, value)
-	case *stored.StreamsGroupTopologyKey:
-		return g.applyTopology(value)
-	}
-	return fmt.Errorf("a record of type %d does not belong to a streams group", k.APIKey())
-}
-
-func (g *Group) applyGroup(value []byte) error {
-	if value == nil {
-		g.Dead = true
+// Apply implements modern.Group.
+func (g *Group) Apply(key, value stored.Message) error {
+	if _, ok := key.(*stored.StreamsGroupTopologyKey); ok && value == nil {
+		g.Topology = nil
 		return nil
 	}
-	v, err := modern.Decode[*stored.StreamsGroupMetadataValue](value, typeGroup)
-	if err != nil {
-		return err
+	_, member := modern.About(key)
+	switch v := value.(type) {
+	case nil:
+		return g.Unset(key, g.drop, g.vacate)
+	case *stored.StreamsGroupMetadataValue:
+		g.applyGroup(v)
+	case *stored.StreamsGroupMemberMetadataValue:
+		g.applyInfo(member, v)
+	case *stored.StreamsGroupTargetAssignmentMetadataValue:
+		g.Assigned(v.AssignmentEpoch, v.AssignmentTimestamp)
+	case *stored.StreamsGroupTargetAssignmentMemberValue:
+		g.applyTarget(member, v)
+	case *stored.StreamsGroupCurrentMemberAssignmentValue:
+		g.applyCurrent(member, v)
+	case *stored.StreamsGroupTopologyValue:
+		return g.applyTopology(v)
+	default:
+		return modern.Foreign(key)
 	}
-	g.Epoch, g.MetadataHash, g.ValidatedTopology, g.Dead = v.Epoch, v.MetadataHash, v.ValidatedTopologyEpoch, false
+	return nil
+}
+
+// vacate leaves a member with nothing.
+func (g *Group) vacate(id string) {
+	m := modern.ToChange(g.Members, id, newMember)
+	m.Epoch, m.PreviousEpoch, m.State, m.Assigned, m.Revoking = modern.Leave, modern.Leave, Stable, Assignment{}, Assignment{}
+	g.put(m)
+}
+
+func (g *Group) applyGroup(v *stored.StreamsGroupMetadataValue) {
+	g.Raised(v.Epoch, v.MetadataHash)
+	g.ValidatedTopology = v.ValidatedTopologyEpoch
 	g.StoredDescription, g.FailedDescription = v.StoredDescriptionTopologyEpoch, v.FailedDescriptionTopologyEpoch
 	g.Settings = nil
 	for _, s := range v.LastAssignmentConfigs {
 		g.Settings = append(g.Settings, Setting{s.Key, s.Value})
 	}
-	return nil
 }
 
-func (g *Group) applyInfo(id string, value []byte) error {
-	if value == nil {
-		g.drop(id)
-		return nil
-	}
-	v, err := modern.Decode[*stored.StreamsGroupMemberMetadataValue](value, typeMember)
-	if err != nil {
-		return err
-	}
-	m := g.memberToChange(id)
+func (g *Group) applyInfo(id string, v *stored.StreamsGroupMemberMetadataValue) {
+	m := modern.ToChange(g.Members, id, newMember)
 	m.Info = Info{
 		InstanceID: v.InstanceID, RackID: v.RackID, ClientID: v.ClientID, ClientHost: v.ClientHost,
 		RebalanceTimeoutMs: v.RebalanceTimeoutMs, TopologyEpoch: v.TopologyEpoch, ProcessID: v.ProcessID, Tags: map[string]string{},
@@ -74,39 +68,9 @@ func (g *Group) applyInfo(id string, value []byte) error {
 		m.Tags[t.Key] = t.Value
 	}
 	g.put(m)
-	return nil
 }
 
-// memberToChange is a copy of a member, or a new one.
-func (g *Group) memberToChange(id string) *Member {
-	if old := g.Members[id]; old != nil {
-		m := *old
-		return &m
-	}
-	return newMember(id)
-}
-
-func (g *Group) applyTargetMetadata(value []byte) error {
-	if value == nil {
-		g.Unassigned()
-		return nil
-	}
-	v, err := modern.Decode[*stored.StreamsGroupTargetAssignmentMetadataValue](value, typeTarget)
-	if err == nil {
-		g.Assigned(v.AssignmentEpoch, v.AssignmentTimestamp)
-	}
-	return err
-}
-
-func (g *Group) applyTarget(id string, value []byte) error {
-	if value == nil {
-		delete(g.Targets, id)
-		return nil
-	}
-	v, err := modern.Decode[*stored.StreamsGroupTargetAssignmentMemberValue](value, typeTargetOf)
-	if err != nil {
-		return err
-	}
+func (g *Group) applyTarget(id string, v *stored.StreamsGroupTargetAssignmentMemberValue) {
 	target := Assignment{}
 	for r, list := range [][]storedTarget{v.ActiveTasks, v.StandbyTasks, v.WarmupTasks} {
 		for _, t := range list {
@@ -115,28 +79,14 @@ func (g *Group) applyTarget(id string, value []byte) error {
 			}
 		}
 	}
-	g.Targets[id] = target
-	return nil
+	g.Targets.Set(id, target)
 }
 
-func (g *Group) applyCurrent(id string, value []byte) error {
-	m := g.memberToChange(id)
-	if value == nil {
-		if g.Members[id] == nil {
-			return nil
-		}
-		m.Epoch, m.PreviousEpoch, m.State, m.Assigned, m.Revoking = modern.Leave, modern.Leave, Stable, Assignment{}, Assignment{}
-		g.put(m)
-		return nil
-	}
-	v, err := modern.Decode[*stored.StreamsGroupCurrentMemberAssignmentValue](value, typeCurrent)
-	if err != nil {
-		return err
-	}
+func (g *Group) applyCurrent(id string, v *stored.StreamsGroupCurrentMemberAssignmentValue) {
+	m := modern.ToChange(g.Members, id, newMember)
 	m.Epoch, m.PreviousEpoch, m.State = v.MemberEpoch, v.PreviousMemberEpoch, MemberState(v.State)
 	m.Assigned, m.Revoking = heldIn(assignedLists(v), v.MemberEpoch), heldIn(revokingLists(v), v.MemberEpoch)
 	g.put(m)
-	return nil
 }
 
 // heldIn reads the lists of tasks by role. Where records of before 4.2 have no assignment epochs it is the member's.
@@ -160,15 +110,7 @@ func heldIn(lists []*[]storedCurrent, epoch int32) Assignment {
 	return out
 }
 
-func (g *Group) applyTopology(value []byte) error {
-	if value == nil {
-		g.Topology = nil
-		return nil
-	}
-	v, err := modern.Decode[*stored.StreamsGroupTopologyValue](value, typeTopology)
-	if err != nil {
-		return err
-	}
+func (g *Group) applyTopology(v *stored.StreamsGroupTopologyValue) error {
 	t, e := topologyOf(v)
 	if e != nil {
 		return errTopology

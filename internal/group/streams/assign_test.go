@@ -33,7 +33,7 @@ func addMember(g *Group, id, process string) {
 // take has every member reach what it was assigned.
 func take(g *Group, made map[string]Assignment) {
 	for id, a := range made {
-		m := *g.Members[id]
+		m := *g.Members.Get(id)
 		m.Assigned = a
 		g.put(&m)
 	}
@@ -51,7 +51,7 @@ func checkDeal(t *rapid.T, g *Group, live *Live, made map[string]Assignment, sta
 			if processes[s.task] == nil {
 				processes[s.task] = map[string]int{}
 			}
-			processes[s.task][g.Members[id].ProcessID]++
+			processes[s.task][g.Members.Get(id).ProcessID]++
 			if s.Role == Active {
 				ran[s.task]++
 				active++
@@ -63,7 +63,7 @@ func checkDeal(t *rapid.T, g *Group, live *Live, made map[string]Assignment, sta
 		t.Fatalf("members run between %d and %d tasks", least, most)
 	}
 	instances := map[string]bool{}
-	for _, m := range g.Members {
+	for _, m := range g.Members.All() {
 		instances[m.ProcessID] = true
 	}
 	for _, x := range all {
@@ -93,17 +93,17 @@ func TestAssign(t *testing.T) {
 		checkDeal(rt, g, live, made, standbys)
 		take(g, made)
 		for step := range rapid.IntRange(1, 5).Draw(rt, "steps") {
-			before := maps.Clone(g.Members)
+			before := maps.Collect(g.Members.All())
 			again := assign(g, live, standbys)
 			for id := range again {
-				for s := range g.Members[id].Assigned {
+				for s := range g.Members.Get(id).Assigned {
 					if _, stays := again[id][s]; !stays && s.Role == Active {
 						rt.Fatalf("%v moves away from %s without a reason", s, id)
 					}
 				}
 			}
-			if len(g.Members) > 1 && rapid.Bool().Draw(rt, "leave") {
-				id := rapid.SampledFrom(slices.Sorted(maps.Keys(g.Members))).Draw(rt, "who")
+			if g.Members.Len() > 1 && rapid.Bool().Draw(rt, "leave") {
+				id := rapid.SampledFrom(slices.Sorted(g.Members.Keys())).Draw(rt, "who")
 				g.drop(id)
 				delete(before, id)
 				made = assign(g, live, standbys)

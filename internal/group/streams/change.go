@@ -48,7 +48,7 @@ func (c *Change) assign(live *Live, nowMs int64, standbys int) {
 		made = assign(g, live, standbys)
 	}
 	for _, m := range g.InOrder() {
-		if old, ok := g.Targets[m.ID]; !ok || !old.equal(made[m.ID]) {
+		if old, ok := g.Targets.Lookup(m.ID); !ok || !old.equal(made[m.ID]) {
 			c.writeTarget(m.ID, made[m.ID])
 		}
 	}
@@ -59,7 +59,7 @@ func (c *Change) assign(live *Live, nowMs int64, standbys int) {
 // last heartbeat; the next one makes the assignment if there was none.
 func (c *Change) AssignDelayed(live *Live, r Rules, nowMs int64) {
 	g := c.Group
-	if len(g.Members) == 0 || !g.Wants() || live.configured == nil || !g.Rested(r.AssignmentInterval, nowMs) {
+	if g.Members.Len() == 0 || !g.Wants() || live.configured == nil || !g.Rested(r.AssignmentInterval, nowMs) {
 		return
 	}
 	c.assign(live, nowMs, standbysIn(g.Settings))

@@ -25,7 +25,7 @@ func (g *Group) Describe(live *Live) describedGroup {
 		d.Topology = g.describeTopology(live)
 	}
 	for _, m := range g.InOrder() {
-		d.Members = append(d.Members, m.describe(g.Targets[m.ID], live.offsets[m.ID]))
+		d.Members = append(d.Members, m.describe(g.Targets.Get(m.ID), live.offsets[m.ID]))
 	}
 	return d
 }

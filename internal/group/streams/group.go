@@ -1,8 +1,6 @@
 package streams
 
 import (
-	"maps"
-
 	"github.com/samsalog/samsa/internal/group/modern"
 )
 
@@ -17,10 +15,8 @@ type Setting struct{ Key, Value string }
 
 // Group is one streams group.
 type Group struct {
-	ID string
-	// Progress of a group, whose MetadataHash is over the topics that the topology needs.
-	modern.Progress
-	modern.Roster[*Member]
+	// Core's MetadataHash is over the topics that the topology needs.
+	modern.Core[*Member, Assignment]
 	// Topology is what the application reads, writes and keeps; nil before the first member said so.
 	Topology *Topology
 	// ValidatedTopology is the epoch of the topology if all of its topics were there when the epoch was raised; else -1.
@@ -30,40 +26,38 @@ type Group struct {
 	// StoredDescription and FailedDescription are topology epochs that a plugin of Apache Kafka's has dealt with; they
 	// are kept as they are found.
 	StoredDescription, FailedDescription int32
-	// Targets are what members shall have, by member id.
-	Targets map[string]Assignment
 	// runs maps tasks to the process that runs them; copies counts the members of a process that hold a copy.
-	runs   map[task]string
-	copies map[holder]int
+	runs   *modern.Map[task, string]
+	copies *modern.Map[holder, int]
 }
 
 // New returns a group of which nothing is written yet.
 func New(id string) *Group {
 	return &Group{
-		ID: id, Progress: modern.Begun(), Roster: modern.NewRoster[*Member](),
+		Core:              modern.NewCore[*Member, Assignment](modern.Streams, id),
 		ValidatedTopology: noTopology, StoredDescription: noTopology, FailedDescription: noTopology,
-		Targets: map[string]Assignment{}, runs: map[task]string{}, copies: map[holder]int{},
+		runs: modern.NewMap[task, string](), copies: modern.NewMap[holder, int](),
 	}
 }
 
-// Clone is a copy that can be changed without the group.
-func (g *Group) Clone() *Group {
+// Fork implements modern.Group.
+func (g *Group) Fork() *Group {
 	c := *g
-	c.Roster, c.Targets, c.runs, c.copies = g.Copy(), maps.Clone(g.Targets), maps.Clone(g.runs), maps.Clone(g.copies)
+	c.Core, c.runs, c.copies = g.ForkCore(), g.runs.Fork(), g.copies.Fork()
 	return &c
 }
 
 // State is the word that Kafka's tools print.
 func (g *Group) State() string {
 	switch {
-	case len(g.Members) == 0:
+	case g.Members.Len() == 0:
 		return "Empty"
 	case g.Topology == nil || g.Topology.Epoch != g.ValidatedTopology:
 		return "NotReady"
 	case g.Wants():
 		return "Assigning"
 	}
-	for _, m := range g.Members {
+	for _, m := range g.Members.All() {
 		if !m.reached(g.AssignmentEpoch) {
 			return "Reconciling"
 		}
@@ -92,14 +86,11 @@ func (g *Group) hold(m *Member, by int) {
 		for s := range held {
 			switch {
 			case s.Role != Active:
-				h := holder{s.task, m.ProcessID}
-				if g.copies[h] += by; g.copies[h] <= 0 {
-					delete(g.copies, h)
-				}
+				modern.Count(g.copies, holder{s.task, m.ProcessID}, by)
 			case by > 0:
-				g.runs[s.task] = m.ProcessID
-			case g.runs[s.task] == m.ProcessID:
-				delete(g.runs, s.task)
+				g.runs.Set(s.task, m.ProcessID)
+			case g.runs.Get(s.task) == m.ProcessID:
+				g.runs.Delete(s.task)
 			}
 		}
 	}
@@ -116,10 +107,10 @@ func (g *Group) free(m *Member, s slot) bool {
 			}
 		}
 	}
-	if g.copies[holder{s.task, m.ProcessID}] > mine {
+	if g.copies.Get(holder{s.task, m.ProcessID}) > mine {
 		return false
 	}
-	process, runs := g.runs[s.task]
+	process, runs := g.runs.Lookup(s.task)
 	if !runs || m.Assigned.has(Active, s.task) || m.Revoking.has(Active, s.task) {
 		return true
 	}
@@ -128,7 +119,7 @@ func (g *Group) free(m *Member, s slot) bool {
 
 // IsSubscribed reports whether the group's members read a topic.
 func (g *Group) IsSubscribed(topic string) bool {
-	if len(g.Members) == 0 || g.Topology == nil {
+	if g.Members.Len() == 0 || g.Topology == nil {
 		return false
 	}
 	_, reads := g.Topology.sources[topic]

@@ -51,7 +51,7 @@ func (c *Change) Heartbeat(now Now, live *Live, req *kmsg.StreamsGroupHeartbeatR
 		return Beaten{}, kerr.GroupMaxSizeReached
 	}
 	owned := ownedIn(req)
-	b := Beaten{Delay: len(c.Group.Members) == 0 && now.Rules.InitialDelay > 0}
+	b := Beaten{Delay: c.Group.Members.Len() == 0 && now.Rules.InitialDelay > 0}
 	before, e := c.memberOf(req, owned)
 	if e != nil {
 		return Beaten{}, e
@@ -80,7 +80,7 @@ func (c *Change) Heartbeat(now Now, live *Live, req *kmsg.StreamsGroupHeartbeatR
 // full reports whether there is no room for a member that joins.
 func (c *Change) full(r Rules, req *kmsg.StreamsGroupHeartbeatRequest) bool {
 	g := c.Group
-	return req.MemberEpoch == modern.Join && len(g.Members) >= r.MaxSize && g.Members[req.MemberID] == nil &&
+	return req.MemberEpoch == modern.Join && g.Members.Len() >= r.MaxSize && g.Members.Get(req.MemberID) == nil &&
 		(req.InstanceID == nil || g.Static(*req.InstanceID) == nil)
 }
 
@@ -89,7 +89,7 @@ func (c *Change) memberOf(req *kmsg.StreamsGroupHeartbeatRequest, owned Assignme
 	if req.InstanceID != nil {
 		return c.staticMemberOf(req, owned)
 	}
-	m := c.Group.Members[req.MemberID]
+	m := c.Group.Members.Get(req.MemberID)
 	switch {
 	case m != nil:
 		return m, m.checkEpoch(req.MemberEpoch, owned)
@@ -105,7 +105,7 @@ func (c *Change) staticMemberOf(req *kmsg.StreamsGroupHeartbeatRequest, owned As
 	m := c.Group.Static(*req.InstanceID)
 	switch {
 	case m == nil && req.MemberEpoch == modern.Join:
-		if old := c.Group.Members[req.MemberID]; old != nil { // it was dynamic, or has another instance id now
+		if old := c.Group.Members.Get(req.MemberID); old != nil { // it was dynamic, or has another instance id now
 			return old, nil
 		}
 		return newMember(strings.Clone(req.MemberID)), nil
@@ -123,14 +123,14 @@ func (c *Change) staticMemberOf(req *kmsg.StreamsGroupHeartbeatRequest, owned As
 
 // replace gives the place of a static member to another member id.
 func (c *Change) replace(old *Member, id string) *Member {
-	target := c.Group.Targets[old.ID]
-	c.removeMember(old.ID)
+	target := c.Group.Targets.Get(old.ID)
+	c.RemoveMember(old.ID)
 	next := *old
 	next.ID, next.Epoch, next.PreviousEpoch = id, modern.Join, modern.Join
 	c.writeInfo(&next)
 	c.writeTarget(id, target)
 	c.writeCurrent(&next)
-	return c.Group.Members[id]
+	return c.Group.Members.Get(id)
 }
 
 // checkEpoch fences a member that has missed something (STREAMS-5).
@@ -150,11 +150,11 @@ func (c *Change) takeInfo(now Now, m *Member, req *kmsg.StreamsGroupHeartbeatReq
 	next := *m
 	next.Info = said(m.Info, req)
 	next.ClientID, next.ClientHost = now.Client, now.Host
-	if next.Info.equal(m.Info) && c.Group.Members[m.ID] != nil {
+	if next.Info.equal(m.Info) && c.Group.Members.Get(m.ID) != nil {
 		return m, false
 	}
 	c.writeInfo(&next)
-	return c.Group.Members[m.ID], req.InstanceID == nil || next.assignsOtherwise(m.Info)
+	return c.Group.Members.Get(m.ID), req.InstanceID == nil || next.assignsOtherwise(m.Info)
 }
 
 // takeTopology takes over the topology of the first member. Members with an older one are let in and told; another one
@@ -235,7 +235,7 @@ func (c *Change) targetOf(now Now, live *Live, member string, b *Beaten) (int32,
 	default:
 		c.assign(live, now.Ms, now.Rules.Standbys)
 	}
-	return c.Group.AssignmentEpoch, c.Group.Targets[member]
+	return c.Group.AssignmentEpoch, c.Group.Targets.Get(member)
 }
 
 // tell works out what the answer tells. A member that says it holds something else than it should has not heard, or not

@@ -13,9 +13,9 @@ func (c *Change) Away(m *Member) {
 
 // Remove takes a member out of the group. A group without members has no assignment to wait for.
 func (c *Change) Remove(m *Member) {
-	c.removeMember(m.ID)
+	c.RemoveMember(m.ID)
 	c.writeGroup(c.Group.MetadataHash, c.Group.ValidatedTopology, c.Group.Settings)
-	if len(c.Group.Members) == 0 {
+	if c.Group.Members.Len() == 0 {
 		c.writeTargetMetadata(c.Group.Epoch, 0)
 	}
 }

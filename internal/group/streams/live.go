@@ -25,14 +25,10 @@ type Live struct {
 // NewLive is what is known of a group that nobody was heard of yet.
 func NewLive() *Live { return &Live{offsets: map[string]Offsets{}} }
 
-// Follow forgets what is over: members that are gone, and the request to end when all are.
-func (l *Live) Follow(g *Group) {
-	for id := range l.offsets {
-		if g.Members[id] == nil {
-			delete(l.offsets, id)
-		}
-	}
-	if len(g.Members) == 0 {
+// Forget forgets a member that has gone, and the request to end when all have.
+func (l *Live) Forget(g *Group, member string) {
+	delete(l.offsets, member)
+	if g.Members.Len() == 0 {
 		l.shutdown = ""
 	}
 }

@@ -53,12 +53,17 @@ func newWorld(t *rapid.T) *world {
 }
 
 func (w *world) commit(c *Change) {
+	before := w.group.MemberIDs()
 	for _, r := range c.Records {
-		if err := w.group.Apply(r.Key, r.Value); err != nil {
+		if err := w.group.read(r.Key, r.Value); err != nil {
 			w.t.Fatal(err)
 		}
 	}
-	w.live.Follow(w.group)
+	for _, id := range before {
+		if w.group.Members.Get(id) == nil {
+			w.live.Forget(w.group, id)
+		}
+	}
 	w.log = append(w.log, c.Records...)
 	w.check()
 }
@@ -112,7 +117,7 @@ func (w *world) beat(p *peer, lost bool) {
 // changes roles (STREAMS-2), and the epochs are in order.
 func (w *world) check() {
 	runs, roles := map[task]string{}, map[holder]map[string]bool{}
-	for id, m := range w.group.Members {
+	for id, m := range w.group.Members.All() {
 		for _, a := range []Assignment{m.Assigned, m.Revoking} {
 			for s := range a {
 				if other := runs[s.task]; s.Role == Active && other != "" && other != id {
@@ -175,7 +180,7 @@ func (w *world) leave(*rapid.T) {
 	if p == nil {
 		return
 	}
-	m := w.group.Members[p.id]
+	m := w.group.Members.Get(p.id)
 	c := Begin(w.group)
 	switch {
 	case p.instance != nil && m != nil && rapid.Bool().Draw(w.t, "for a while"):
@@ -250,12 +255,12 @@ func TestGroupsSettle(t *testing.T) {
 			}
 			rt.Fatalf("the group is %s: %+v", s, w.group)
 		}
-		if len(w.group.runs) != 8 {
+		if w.group.runs.Len() != 8 {
 			rt.Fatalf("running: %v", w.group.runs)
 		}
 		again := New("g")
 		for _, r := range w.log {
-			if err := again.Apply(r.Key, r.Value); err != nil {
+			if err := again.read(r.Key, r.Value); err != nil {
 				rt.Fatal(err)
 			}
 		}

@@ -20,7 +20,7 @@ func (c *Change) reconcile(m *Member, epoch int32, target, owned Assignment) *Me
 		return m
 	}
 	c.writeCurrent(next)
-	return c.Group.Members[next.ID]
+	return c.Group.Members.Get(next.ID)
 }
 
 // step works out the next step of a member towards its target. from is the epoch that it stays in if it must first give

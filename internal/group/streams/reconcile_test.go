@@ -116,7 +116,7 @@ func TestReconcileEpochsOfTasks(t *testing.T) {
 	if !got.Assigned.equal(want) {
 		t.Errorf("has %v, want %v", got.Assigned, want)
 	}
-	if g.Members["m"] != m || m.Epoch != 5 {
+	if g.Members.Get("m") != m || m.Epoch != 5 {
 		t.Error("the group changes before its records are applied (STREAMS-1)")
 	}
 }

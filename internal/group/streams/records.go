@@ -5,17 +5,8 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/group/modern"
 	"github.com/samsalog/samsa/internal/stored"
-)
-
-// The record types of streams groups.
-const (
-	typeGroup    = 17
-	typeMember   = 19
-	typeTarget   = 20
-	typeTargetOf = 21
-	typeCurrent  = 22
-	typeTopology = 23
 )
 
 // writeGroup raises the epoch of the group.
@@ -29,7 +20,7 @@ func (c *Change) writeGroup(hash int64, validated int32, settings []Setting) {
 		x.Key, x.Value = s.Key, s.Value
 		v.LastAssignmentConfigs = append(v.LastAssignmentConfigs, x)
 	}
-	c.Write(&stored.StreamsGroupMetadataKey{GroupID: g.ID}, &v)
+	c.Put(modern.GroupPart, "", &v)
 }
 
 func (c *Change) writeInfo(m *Member) {
@@ -46,7 +37,7 @@ func (c *Change) writeInfo(m *Member) {
 		x.Key, x.Value = k, m.Tags[k]
 		v.ClientTags = append(v.ClientTags, x)
 	}
-	c.Write(&stored.StreamsGroupMemberMetadataKey{GroupID: c.Group.ID, MemberID: m.ID}, &v)
+	c.Put(modern.InfoPart, m.ID, &v)
 }
 
 func (c *Change) writeTopology(v *stored.StreamsGroupTopologyValue) {
@@ -54,7 +45,7 @@ func (c *Change) writeTopology(v *stored.StreamsGroupTopologyValue) {
 }
 
 func (c *Change) writeTargetMetadata(epoch int32, timestampMs int64) {
-	c.Write(&stored.StreamsGroupTargetAssignmentMetadataKey{GroupID: c.Group.ID},
+	c.Put(modern.AssignmentPart, "",
 		&stored.StreamsGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: timestampMs})
 }
 
@@ -67,7 +58,7 @@ func (c *Change) writeTarget(member string, a Assignment) {
 			*to = append(*to, x)
 		}
 	}
-	c.Write(&stored.StreamsGroupTargetAssignmentMemberKey{GroupID: c.Group.ID, MemberID: member}, &v)
+	c.Put(modern.TargetPart, member, &v)
 }
 
 type (
@@ -84,7 +75,7 @@ func (c *Change) writeCurrent(m *Member) {
 	for r, to := range revokingLists(&v) {
 		*to = storedPortions(m.Revoking, Role(r))
 	}
-	c.Write(&stored.StreamsGroupCurrentMemberAssignmentKey{GroupID: c.Group.ID, MemberID: m.ID}, &v)
+	c.Put(modern.CurrentPart, m.ID, &v)
 }
 
 // assignedLists and revokingLists are the lists of tasks of a record of type 22, by role.
@@ -109,40 +100,10 @@ func storedPortions(a Assignment, r Role) (out []storedCurrent) {
 	return out
 }
 
-func (c *Change) removeCurrent(member string) {
-	c.Write(&stored.StreamsGroupCurrentMemberAssignmentKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-func (c *Change) removeTarget(member string) {
-	c.Write(&stored.StreamsGroupTargetAssignmentMemberKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-func (c *Change) removeInfo(member string) {
-	c.Write(&stored.StreamsGroupMemberMetadataKey{GroupID: c.Group.ID, MemberID: member}, nil)
-}
-
-// removeMember removes what is stored of a member.
-func (c *Change) removeMember(member string) {
-	c.removeCurrent(member)
-	c.removeTarget(member)
-	c.removeInfo(member)
-}
-
 // Tombstones remove every record of a group, in Kafka's order.
 func (g *Group) Tombstones() []coord.Record {
 	c := Begin(g)
-	ids := slices.Sorted(maps.Keys(g.Members))
-	for _, id := range ids {
-		c.removeCurrent(id)
-	}
-	for _, id := range ids {
-		c.removeTarget(id)
-	}
-	c.Write(&stored.StreamsGroupTargetAssignmentMetadataKey{GroupID: g.ID}, nil)
-	for _, id := range ids {
-		c.removeInfo(id)
-	}
-	c.Write(&stored.StreamsGroupMetadataKey{GroupID: g.ID}, nil)
+	c.RemoveAll()
 	c.Write(&stored.StreamsGroupTopologyKey{GroupID: g.ID}, nil)
 	return c.Records
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -55,9 +56,9 @@ func kafkaRecords(t *testing.T) (out []coord.Record) {
 // What Apache Kafka 4.4.0 has written of a group comes out the same, byte for byte, when it is written again; and the
 // records read in one go, as after a start, say the same as one by one.
 func TestRecordsAreThoseOfKafka(t *testing.T) {
-	g, compared := New("rec"), map[int16]int{}
+	g, twice, compared := New("rec"), New("rec"), map[int16]int{}
 	for i, r := range kafkaRecords(t) {
-		if err := g.Apply(r.Key, r.Value); err != nil {
+		if err := errors.Join(g.read(r.Key, r.Value), twice.read(r.Key, r.Value)); err != nil {
 			t.Fatal(i, err)
 		}
 		k, err := stored.DecodeKey(r.Key, stored.NewGroupKey)
@@ -73,8 +74,8 @@ func TestRecordsAreThoseOfKafka(t *testing.T) {
 		if len(c.Records) != 1 || !bytes.Equal(c.Records[0].Key, r.Key) || !bytes.Equal(c.Records[0].Value, r.Value) {
 			t.Errorf("record %d:\n got %x\nwant %x = %x", i, c.Records, r.Key, r.Value)
 		}
-		if !reflect.DeepEqual(c.Group, g) {
-			t.Errorf("record %d changes something when it comes again:\n%+v\n%+v", i, c.Group, g)
+		if err := twice.read(r.Key, r.Value); err != nil || !reflect.DeepEqual(twice, g) {
+			t.Errorf("record %d changes something when it comes again:\n%+v\n%+v", i, twice, g)
 		}
 	}
 	for _, want := range []int16{typeGroup, typeMember, typeTarget, typeTargetOf, typeCurrent, typeTopology} {
@@ -82,7 +83,7 @@ func TestRecordsAreThoseOfKafka(t *testing.T) {
 			t.Errorf("%d records of type %d were compared, want 2 or more", compared[want], want)
 		}
 	}
-	if !g.Dead || g.State() != "Empty" || len(g.Targets) != 0 || len(g.runs) != 0 || len(g.copies) != 0 || g.Topology != nil {
+	if !g.Dead || g.State() != "Empty" || g.Targets.Len() != 0 || g.runs.Len() != 0 || g.copies.Len() != 0 || g.Topology != nil {
 		t.Errorf("the group in the end: %+v", g)
 	}
 }
@@ -99,11 +100,11 @@ func rewrite(c *Change, key stored.Message) {
 	case *stored.StreamsGroupTargetAssignmentMetadataKey:
 		c.writeTargetMetadata(g.AssignmentEpoch, g.AssignmentMs)
 	case *stored.StreamsGroupMemberMetadataKey:
-		c.writeInfo(g.Members[k.MemberID])
+		c.writeInfo(g.Members.Get(k.MemberID))
 	case *stored.StreamsGroupTargetAssignmentMemberKey:
-		c.writeTarget(k.MemberID, g.Targets[k.MemberID])
+		c.writeTarget(k.MemberID, g.Targets.Get(k.MemberID))
 	case *stored.StreamsGroupCurrentMemberAssignmentKey:
-		c.writeCurrent(g.Members[k.MemberID])
+		c.writeCurrent(g.Members.Get(k.MemberID))
 	case *stored.StreamsGroupTopologyKey:
 		c.writeTopology(g.Topology.value)
 	}
@@ -113,7 +114,7 @@ func rewrite(c *Change, key stored.Message) {
 func TestApplyOddRecords(t *testing.T) {
 	g := New("g")
 	apply := func(key stored.Message, value []byte) error {
-		return g.Apply(encoded(stored.AppendKey(nil, key)), value)
+		return g.read(encoded(stored.AppendKey(nil, key)), value)
 	}
 	keys := map[string]stored.Message{
 		"group": &stored.StreamsGroupMetadataKey{}, "member": &stored.StreamsGroupMemberMetadataKey{MemberID: "m"},
@@ -127,7 +128,7 @@ func TestApplyOddRecords(t *testing.T) {
 		if err := apply(key, binary.BigEndian.AppendUint16(nil, 99)); err == nil {
 			t.Errorf("%s: a version to come is no error", name)
 		}
-		if err := apply(key, nil); err != nil || len(g.Members) != 0 {
+		if err := apply(key, nil); err != nil || g.Members.Len() != 0 {
 			t.Errorf("%s: a tombstone about nobody: %v, %v", name, err, g.Members)
 		}
 	}
@@ -148,11 +149,11 @@ func TestTasksWithoutEpochs(t *testing.T) {
 	v.ActiveTasks = []storedCurrent{{SubtopologyID: "0", Partitions: []int32{1, 2}}}
 	v.StandbyTasks = []storedCurrent{{SubtopologyID: "0", Partitions: []int32{3}}}
 	g := New("g")
-	if err := g.Apply(encoded(stored.AppendKey(nil, &stored.StreamsGroupCurrentMemberAssignmentKey{GroupID: "g", MemberID: "m"})), encoded(stored.AppendValue(nil, &v, 0))); err != nil {
+	if err := g.read(encoded(stored.AppendKey(nil, &stored.StreamsGroupCurrentMemberAssignmentKey{GroupID: "g", MemberID: "m"})), encoded(stored.AppendValue(nil, &v, 0))); err != nil {
 		t.Fatal(err)
 	}
 	want := Assignment{{Active, task{"0", 1}}: 7, {Active, task{"0", 2}}: 7, {Standby, task{"0", 3}}: 0}
-	if m := g.Members["m"]; !m.Assigned.equal(want) {
+	if m := g.Members.Get("m"); !m.Assigned.equal(want) {
 		t.Errorf("the member has %v, want %v", m.Assigned, want)
 	}
 }
@@ -162,4 +163,23 @@ func encoded(b []byte, err error) []byte {
 		panic(err)
 	}
 	return b
+}
+
+// The record types of streams groups.
+const (
+	typeGroup    = 17
+	typeMember   = 19
+	typeTarget   = 20
+	typeTargetOf = 21
+	typeCurrent  = 22
+	typeTopology = 23
+)
+
+// read applies a record as it stands in the log.
+func (g *Group) read(key, value []byte) error {
+	k, v, err := coord.Replayed{Key: key, Value: value}.Decode(stored.NewGroupKey, stored.NewGroupValue)
+	if err != nil {
+		return err
+	}
+	return g.Apply(k, v)
 }

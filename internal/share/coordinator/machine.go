@@ -52,7 +52,7 @@ func (m *machine) nowMs() int64 { return m.env.now().UnixMilli() }
 // Replay applies one record. Types that are not known are left alone; a value that cannot be read is an error.
 func (m *machine) Replay(r coord.Replayed) error {
 	m.next = r.Offset + 1
-	key, err := stored.DecodeKey(r.Key, stored.NewShareKey)
+	key, value, err := r.Decode(stored.NewShareKey, stored.NewShareValue)
 	if errors.Is(err, stored.ErrUnknownRecord) {
 		m.env.logger.Warn("a record of unknown type in the share state topic is left out", "offset", r.Offset)
 		return nil
@@ -62,27 +62,23 @@ func (m *machine) Replay(r coord.Replayed) error {
 	}
 	switch k := key.(type) {
 	case *stored.ShareSnapshotKey:
-		return m.replaySnapshot(Key{k.GroupID, k.TopicID, k.Partition}, r)
+		return m.replaySnapshot(Key{k.GroupID, k.TopicID, k.Partition}, value, r.Offset)
 	case *stored.ShareUpdateKey:
-		return m.replayUpdate(Key{k.GroupID, k.TopicID, k.Partition}, r)
+		return m.replayUpdate(Key{k.GroupID, k.TopicID, k.Partition}, value, r.Offset)
 	}
 	return stored.ErrUnknownRecord
 }
 
-func (m *machine) replaySnapshot(k Key, r coord.Replayed) error {
-	if r.Value == nil {
+func (m *machine) replaySnapshot(k Key, value stored.Message, at record.Offset) error {
+	if value == nil {
 		delete(m.held, k)
 		return nil
-	}
-	value, _, err := stored.DecodeValue(r.Value, typeSnapshot, stored.NewShareValue)
-	if err != nil {
-		return err
 	}
 	v, ok := value.(*stored.ShareSnapshotValue)
 	if !ok {
 		return stored.ErrUnknownRecord
 	}
-	e := &entry{state: stateOf(v), leaderEpoch: v.LeaderEpoch, snapshotAt: r.Offset}
+	e := &entry{state: stateOf(v), leaderEpoch: v.LeaderEpoch, snapshotAt: at}
 	if old := m.held[k]; old != nil {
 		e.leaderEpoch = max(e.leaderEpoch, old.leaderEpoch)
 	}
@@ -92,13 +88,9 @@ func (m *machine) replaySnapshot(k Key, r coord.Replayed) error {
 
 // replayUpdate applies what came after a snapshot. Without one the update is all that is known: the snapshot was cut off
 // below the log start by somebody else.
-func (m *machine) replayUpdate(k Key, r coord.Replayed) error {
-	if r.Value == nil {
+func (m *machine) replayUpdate(k Key, value stored.Message, at record.Offset) error {
+	if value == nil {
 		return nil
-	}
-	value, _, err := stored.DecodeValue(r.Value, typeUpdate, stored.NewShareValue)
-	if err != nil {
-		return err
 	}
 	v, ok := value.(*stored.ShareUpdateValue)
 	if !ok {
@@ -106,7 +98,7 @@ func (m *machine) replayUpdate(k Key, r coord.Replayed) error {
 	}
 	e := m.held[k]
 	if e == nil {
-		e = &entry{state: &state{snapshotEpoch: v.SnapshotEpoch, stateEpoch: noEpoch, start: noStart}, leaderEpoch: noEpoch, snapshotAt: r.Offset}
+		e = &entry{state: &state{snapshotEpoch: v.SnapshotEpoch, stateEpoch: noEpoch, start: noStart}, leaderEpoch: noEpoch, snapshotAt: at}
 		m.held[k] = e
 	}
 	e.state = e.with(v)

@@ -20,8 +20,6 @@ const (
 
 // The record types of the topic, and the only version of their values.
 const (
-	typeSnapshot = 0
-	typeUpdate   = 1
 	valueVersion = 0
 )
 
