@@ -25,7 +25,7 @@ HUNT ?= 1h
 SEED ?= 1
 
 hunt: ## ask brokers for HUNT=1h what nobody should ask, from SEED=1 on; KAFKA=DIR: see whether Apache Kafka's jars there start on what is left
-	SAMSA_HUNT=$(HUNT) SAMSA_HUNT_SEED=$(SEED) SAMSA_HUNT_KAFKA=$(abspath $(KAFKA)) go test -count=1 -timeout 0 -v -run TestNobodyCanHurtIt ./test/hunt
+	SAMSA_HUNT=$(HUNT) SAMSA_HUNT_SEED=$(SEED) SAMSA_HUNT_KAFKA=$(abspath $(KAFKA)) go test -count=1 -timeout 0 -v ./test/hunt
 
 bench: ## Samsa, Apache Kafka and others side by side; docs/bench.md. Flags of bench/ in BENCH, as BENCH="-quick" or BENCH="-only ^consume"
 	cd bench && go run . -docs ../docs $(BENCH)

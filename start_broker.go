@@ -146,6 +146,7 @@ func (s *starting) limits(l config.Layers) wire.Limits {
 	return wire.Limits{
 		MaxRequestBytes: l.Int("socket.request.max.bytes"), IdleTimeout: l.Duration("connections.max.idle.ms"),
 		MaxConnections: min(l.Int("max.connections"), s.descriptors().connections), MaxConnectionsPerIP: l.Int("max.connections.per.ip"), PerIP: l.ConnectionsPerIPOverrides(),
+		QueuedBytes:     l.Int64("queued.max.request.bytes"),
 		SendBufferBytes: socketBuffer(l, "socket.send.buffer.bytes"), ReceiveBufferBytes: socketBuffer(l, "socket.receive.buffer.bytes"),
 	}
 }

@@ -140,6 +140,7 @@ type inspection struct {
 	// misnumbered: the offset deltas are not 0, 1, 2 …; a compressed batch is then encoded anew.
 	misnumbered bool
 	errors      []RecordError
+	refusals    int
 	badTime     bool
 }
 
@@ -195,7 +196,13 @@ func (in *inspection) check(size int, r *sizes) {
 	in.count++
 }
 
+// maxRecordErrors bounds the refused records that are listed: a small compressed batch may hold millions.
+const maxRecordErrors = 10_000
+
 func (in *inspection) refuse(format string, args ...any) {
+	if in.refusals++; in.refusals > maxRecordErrors {
+		return
+	}
 	in.errors = append(in.errors, RecordError{Index: in.count, Message: fmt.Sprintf(format, args...)})
 }
 
@@ -210,7 +217,7 @@ func (in *inspection) refused() error {
 	}
 	return &RecordsError{Err: ErrInvalidRecord, Records: in.errors,
 		Message: fmt.Sprintf("One or more records have been rejected due to %d record errors in total, and only showing the first three errors at most: %v",
-			len(in.errors), shownErrors(in.errors[:min(3, len(in.errors))]))}
+			in.refusals, shownErrors(in.errors[:min(3, len(in.errors))]))}
 }
 
 // keep sets the timestamps in place and makes the result.

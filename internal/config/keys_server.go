@@ -58,7 +58,7 @@ var serverRows = []row{
 	{"num.replica.fetchers", Int, "1", ClusterWide, atLeast(1), "Connections a follower uses for each leader."},
 	{"process.roles", List, none, ReadOnly, listOf("broker", "controller"), "What this node is: broker, controller or both."},
 	{"producer.purgatory.purge.interval.requests", Int, "1000", ReadOnly, nil, "How many finished produce requests pile up before they are swept."},
-	{"queued.max.request.bytes", Long, "-1", ReadOnly, nil, "Bytes of requests that may wait; -1 is no limit."},
+	{"queued.max.request.bytes", Long, "-1", ReadOnly, nil, "Bytes that requests above 16 KiB may take together while they are read and handled; -1 is no limit."},
 	{"queued.max.requests", Int, "500", ReadOnly, atLeast(1), "Requests that may wait for a thread. Here each connection is read only as fast as it is answered."},
 	{"quota.window.num", Int, "11", ReadOnly, atLeast(1), "Number of samples that client quotas are measured over."},
 	{"quota.window.size.seconds", Int, "1", ReadOnly, atLeast(1), "Length of one sample of client quotas."},

@@ -12,15 +12,26 @@ import (
 	"github.com/samsalog/samsa/internal/wire"
 )
 
+// mostOtherResources bounds the resources of one request that are not topics: any name is that of a group with all its settings.
+const mostOtherResources = 10_000
+
 // describeConfigs tells the configs of topics, brokers, groups, client metrics and loggers, with where each value
 // comes from.
 func (h *Handler) describeConfigs(_ context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.DescribeConfigsRequest)
 	resp := req.ResponseKind().(*kmsg.DescribeConfigsResponse)
 	image, l := h.deps.Metadata.Image(), h.deps.Config()
+	others := 0
 	for _, res := range req.Resources {
 		out := kmsg.NewDescribeConfigsResponseResource()
 		out.ResourceType, out.ResourceName = res.ResourceType, res.ResourceName
+		if res.ResourceType != kmsg.ConfigResourceTypeTopic {
+			if others++; others > mostOtherResources {
+				out.ErrorCode, out.ErrorMessage = configCode(faultf(kerr.InvalidRequest, "ask for at most %d resources besides topics at a time", mostOtherResources))
+				resp.Resources = append(resp.Resources, out)
+				continue
+			}
+		}
 		entries, err := h.describe(image, l, metadata.ConfigResource{Type: int8(res.ResourceType), Name: res.ResourceName})
 		out.ErrorCode, out.ErrorMessage = configCode(err)
 		if out.ErrorMessage == nil || out.ErrorCode == kerr.UnknownTopicOrPartition.Code {

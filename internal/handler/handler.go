@@ -81,6 +81,7 @@ func (h *Handler) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 	if !ok {
 		return wire.Reply{Close: true}
 	}
+	dropRepeats(r.Body)
 	reply := route.serve(ctx, r)
 	if reply.Body != nil && told(r.Key) {
 		h.tellRefusal(r, refusalIn(reply.Body))

@@ -48,6 +48,8 @@ type inbound struct {
 	deadline time.Time
 	// moved is when the last bytes arrived, as of the last deadline.
 	moved time.Time
+	// reserved is what the present frame has of the server's budget.
+	reserved int64
 	// err is why no more bytes will come.
 	err error
 }
@@ -55,12 +57,16 @@ type inbound struct {
 // next returns the next frame without its size. Pending replies are flushed before it blocks. io.EOF means that the
 // client closed between frames, io.ErrUnexpectedEOF inside one.
 func (in *inbound) next() ([]byte, error) {
+	in.unreserve()
 	for {
 		frame, need, err := in.buffered()
 		if frame != nil || err != nil {
 			return frame, err
 		}
 		if err := in.c.flush(); err != nil {
+			return nil, err
+		}
+		if err := in.reserve(need); err != nil {
 			return nil, err
 		}
 		in.makeRoom(need)
@@ -70,6 +76,25 @@ func (in *inbound) next() ([]byte, error) {
 			}
 			return nil, err
 		}
+	}
+}
+
+// reserve waits until the budget has room for a frame of n bytes. Small ones never wait, so that heartbeats get through.
+func (in *inbound) reserve(n int) error {
+	if in.c.s.queued == nil || in.reserved > 0 || n <= firstBufferBytes {
+		return nil
+	}
+	if in.c.s.queued.Acquire(in.c.ctx, int64(n)) != nil {
+		return ErrServerClosed
+	}
+	in.reserved = int64(n)
+	return nil
+}
+
+func (in *inbound) unreserve() {
+	if in.reserved > 0 {
+		in.c.s.queued.Release(in.reserved)
+		in.reserved = 0
 	}
 }
 
@@ -228,6 +253,7 @@ func (in *inbound) quiet(now time.Time) error {
 
 // close gives the buffer back.
 func (in *inbound) close() {
+	in.unreserve()
 	in.c.s.pools.put(in.buf)
 	in.buf = nil
 	in.c.s.pools.settle()

@@ -32,6 +32,9 @@ type Options struct {
 type Limits struct {
 	// MaxRequestBytes is the largest frame accepted, without its size prefix (socket.request.max.bytes).
 	MaxRequestBytes int
+	// QueuedBytes is what large requests that are being read or handled may take together (queued.max.request.bytes); further
+	// ones wait in their sockets. 0 or negative: no limit.
+	QueuedBytes int64
 	// IdleTimeout ends a connection on which no byte moved for that long (connections.max.idle.ms);
 	// negative: never.
 	IdleTimeout time.Duration

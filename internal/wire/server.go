@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // Server serves the Kafka protocol on any number of listeners.
@@ -17,6 +19,8 @@ type Server struct {
 	peers   complaints
 	// slots holds one token per open connection when max.connections is set; nil otherwise.
 	slots chan struct{}
+	// queued is the budget of Limits.QueuedBytes; nil without one.
+	queued *semaphore.Weighted
 	// base ends when the server stops: it is the parent of every connection's context.
 	base context.Context
 	stop context.CancelFunc
@@ -43,6 +47,9 @@ func NewServer(o Options) *Server {
 	s.base, s.stop = context.WithCancel(context.Background())
 	if n := o.Limits.MaxConnections; n > 0 {
 		s.slots = make(chan struct{}, n)
+	}
+	if n := o.Limits.QueuedBytes; n > 0 {
+		s.queued = semaphore.NewWeighted(max(n, int64(o.Limits.MaxRequestBytes)+sizeBytes))
 	}
 	s.mu.listeners = make(map[net.Listener]struct{})
 	s.mu.open = make(map[*conn]struct{})

@@ -28,6 +28,7 @@ func (r *Request) Wait(ctx context.Context, done <-chan struct{}, timeout time.D
 	if r.conn == nil {
 		return waitFor(ctx, done, timeout) == woken
 	}
+	r.conn.in.unreserve() // what it waits for may be another large request
 	if r.conn.flush() != nil {
 		r.conn.cancel()
 		return false

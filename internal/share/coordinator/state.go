@@ -18,10 +18,8 @@ const (
 	noCount = -1
 )
 
-// The record types of the topic, and the only version of their values.
-const (
-	valueVersion = 0
-)
+// valueVersion is the only version of the values of the topic's records.
+const valueVersion = 0
 
 // Key names a share partition.
 type Key struct {
