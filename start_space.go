@@ -1,6 +1,7 @@
 package samsa
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -21,36 +22,48 @@ const (
 
 // Shares of the descriptors. Files of logs are opened again in microseconds when they are needed, connections are not:
 // so files get a quarter, connections the rest but for a part that is left to listeners, checkpoints, directories, the
-// metadata log, the console, and the program around an embedded broker.
+// metadata log and the program around an embedded broker.
 const (
 	fileShare     = 4
 	leastFiles    = 16
 	mostFiles     = 16384
 	leftShare     = 8
+	leastLeft     = 24
 	mostLeft      = 256
 	fewestSockets = 8
+	consoleShare  = 32
+	leastConsole  = 4
 )
 
 // descriptors divides what the process may open.
-type descriptors struct{ files, connections int }
+type descriptors struct{ files, connections, console int }
 
-// share divides a limit; 0 is none. files is how many files of logs are wanted, 0: their share.
-func share(limit, files int) descriptors {
-	if files == 0 {
-		files = mostFiles
-		if limit > 0 {
-			files = min(max(limit/fileShare, leastFiles), mostFiles)
-		}
-	}
+// share divides a limit; 0 is none. files is how many files of logs are wanted, 0: their share. dirs each hold a lock.
+func share(limit, files, dirs int, console bool) descriptors {
 	if limit == 0 {
-		return descriptors{files, math.MaxInt32}
+		return descriptors{files: cmp.Or(files, mostFiles), connections: math.MaxInt32}
 	}
-	return descriptors{files, max(fewestSockets, limit-files-min(limit/leftShare, mostLeft))}
+	d := descriptors{files: cmp.Or(files, min(max(limit/fileShare, leastFiles), mostFiles))}
+	if console {
+		d.console = max(limit/consoleShare, leastConsole)
+	}
+	free := limit - min(max(limit/leftShare, leastLeft), mostLeft) - dirs - d.console
+	if d.files > free-fewestSockets { // more is wanted than there is
+		d.files = max(free/2, 1)
+	}
+	d.connections = max(free-d.files, fewestSockets)
+	return d
 }
 
 // descriptors are the shares of this process. At the bound of the connections accepting waits.
 func (s *starting) descriptors() descriptors {
-	return share(vfs.DescriptorLimit(), s.layers(nil).Int("samsa.max.open.files"))
+	l := s.layers(nil)
+	return share(vfs.DescriptorLimit(), l.Int("samsa.max.open.files"), len(l.LogDirs()), l.String("samsa.http.listen") != "")
+}
+
+// recoveryThreads is how many logs of a directory are opened or closed at a time. Each holds its segment and another file.
+func (s *starting) recoveryThreads(l config.Layers) int {
+	return min(l.Int("num.recovery.threads.per.data.dir"), max(s.descriptors().files/2/len(l.LogDirs()), 1))
 }
 
 // roomAgain opens what could not be opened while there was no room.
@@ -85,7 +98,7 @@ func (s *starting) observeDirs(e logdir.Event) {
 		if e.Count > 0 { // a new directory has not been closed in order either, and that is nothing to tell
 			s.log.Info(e.String())
 		}
-	case logdir.DirFull, logdir.PartitionFailed, logdir.TaskFailed:
+	case logdir.DirFull, logdir.NoDescriptors, logdir.PartitionFailed, logdir.TaskFailed:
 		s.log.Warn(e.String())
 	case logdir.LogEvent:
 		if e.Log.Kind == storage.DamageKept || e.Log.Kind == storage.SegmentsDropped || e.Log.Kind == storage.RetentionHeld {

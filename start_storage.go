@@ -38,7 +38,7 @@ func (s *starting) openDirectories(context.Context) error {
 	}
 	m, err := logdir.Open(logdir.Options{
 		FS: s.fs, Dirs: dirs, MetadataDir: metadataDir,
-		RecoveryThreads:        l.Int("num.recovery.threads.per.data.dir"),
+		RecoveryThreads:        s.recoveryThreads(l),
 		RetentionCheckInterval: retention,
 		FlushCheckInterval:     l.Duration("log.flush.scheduler.interval.ms"),
 		RecoveryPointInterval:  l.Duration("log.flush.offset.checkpoint.interval.ms"),

@@ -11,6 +11,7 @@ import (
 	"github.com/samsalog/samsa/storage/index"
 	"github.com/samsalog/samsa/storage/producer"
 	"github.com/samsalog/samsa/storage/segment"
+	"github.com/samsalog/samsa/vfs"
 )
 
 // ErrCleaningOutdated: the log was truncated, or the segments that were to be replaced are no longer in it.
@@ -147,6 +148,9 @@ func (c *Cleaning) Replace(fresh, old []*segment.Segment) error {
 		}
 	}
 	if err := l.o.FS.SyncDir(l.Dir()); err != nil {
+		if vfs.IsExhausted(err) {
+			return l.short("fsync of the directory", errors.Join(err, discard(fresh)))
+		}
 		return l.fail("fsync of the directory", err)
 	}
 	if err := c.swap(fresh, old); err != nil {
@@ -155,7 +159,7 @@ func (c *Cleaning) Replace(fresh, old []*segment.Segment) error {
 		}
 		return err
 	}
-	if err := l.o.FS.SyncDir(l.Dir()); err != nil {
+	if err := l.syncRenames(l.Dir()); err != nil {
 		return l.fail("fsync of the directory", err)
 	}
 	return nil

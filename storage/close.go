@@ -53,7 +53,7 @@ func (l *Log) save() error {
 		return l.failUnlessShort("writing a producer snapshot", err)
 	}
 	if err := l.o.FS.SyncDir(l.Dir()); err != nil {
-		return l.fail("fsync of the directory", err)
+		return l.failUnlessShort("fsync of the directory", err)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (l *Log) Rename(dir string) error {
 	if err != nil {
 		return l.fail("renaming the directory", err)
 	}
-	if err := l.o.FS.SyncDir(filepath.Dir(dir)); err != nil {
+	if err := l.syncRenames(filepath.Dir(dir)); err != nil {
 		return l.fail("fsync of the parent directory", err)
 	}
 	return nil

@@ -118,3 +118,13 @@ func (l *Log) saveStateHeld(to record.Offset) error {
 func (l *Log) gone(s *segment.Segment, err error) bool {
 	return (errors.Is(err, fs.ErrClosed) || errors.Is(err, fs.ErrNotExist)) && !slices.Contains(l.list(), s)
 }
+
+// syncRenames makes renames durable that cannot be taken back. To give up costs the log, so it waits long for a descriptor.
+func (l *Log) syncRenames(dir string) error {
+	const longest, pause = 5 * time.Minute, 100 * time.Millisecond
+	for began := time.Now(); ; time.Sleep(pause) {
+		if err := l.o.FS.SyncDir(dir); !vfs.IsExhausted(err) || time.Since(began) > longest {
+			return err
+		}
+	}
+}

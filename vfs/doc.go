@@ -18,6 +18,9 @@
 //   - VFS-3: a [Handle] is never closed between Acquire and Release, not even when its owner closes it.
 //   - VFS-4: no more than max descriptors of a [Handles] are open, except for those that are all acquired at once.
 //   - VFS-5: of two Locks of one file at most one succeeds, also inside one process.
+//   - VFS-6: Regions that have yielded keep about half of max open, however many they are, and never read another file than
+//     the one they were made of.
+//   - VFS-7: once the close of a writable [Handle]'s descriptor has failed, no write and no Sync of it succeeds.
 //
 // # Concurrency
 //

@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"sync"
@@ -12,11 +13,12 @@ import (
 // the descriptor limit of the process. An open costs about 4 µs, next to nothing on the way of a request.
 //
 // A written file may be closed with unsynced pages: they stay in the page cache, and a later Sync through a new
-// descriptor writes them (and reports a write-back error nobody has seen yet).
+// descriptor writes them. If that close fails, so does every later write, Sync and Close of the file (VFS-7).
 type Handles struct {
 	fs   FS
 	max  int
 	open atomic.Int64 // len(ring), for the check in Release
+	lent atomic.Int64 // handles that are kept open by Regions that have yielded
 
 	mu   sync.Mutex
 	ring []*Handle // open handles, unordered; Handle.slot is the index here
@@ -44,9 +46,13 @@ type Handle struct {
 	file  File        // valid while handleOpen is set; written under mu when it is not
 	slot  int         // index in pool.ring, guarded by pool.mu
 
-	mu   sync.Mutex // guards opening and closing
-	name string
-	flag int
+	lent    atomic.Int32 // Regions that keep it open though they have yielded
+	retired atomic.Bool
+
+	mu    sync.Mutex // guards opening and closing
+	name  string
+	flag  int
+	doubt error // why writes may be lost
 }
 
 const (
@@ -128,6 +134,9 @@ func (x *Handle) openLocked(flag int, perm fs.FileMode) error {
 	if err != nil {
 		return err
 	}
+	if x.doubt != nil {
+		f = doubted{f, x.doubt}
+	}
 	x.file = f
 	x.used.Store(true)
 	x.pool.add(x)
@@ -165,7 +174,7 @@ func (x *Handle) Close() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.state.Or(handleClosed)
-	return x.closeLocked()
+	return errors.Join(x.doubt, x.closeLocked())
 }
 
 // Renamed tells that the file is now called newName; later openings use that name.
@@ -214,7 +223,11 @@ func (h *Handles) evict(target int) {
 	if h.open.Load() <= int64(target) {
 		return
 	}
-	var victims []File
+	type victim struct {
+		x *Handle
+		f File
+	}
+	var victims []victim
 	h.mu.Lock()
 	for steps := 2 * len(h.ring); steps > 0 && len(h.ring) > target; steps-- {
 		if h.hand >= len(h.ring) {
@@ -227,14 +240,15 @@ func (h *Handles) evict(target int) {
 		}
 		if f := x.detachLocked(); f != nil {
 			h.removeLocked(x)
-			victims = append(victims, f)
+			victims = append(victims, victim{x, f})
 		} else {
 			h.hand++
+			x.mu.Unlock()
 		}
-		x.mu.Unlock()
 	}
 	h.mu.Unlock()
-	for _, f := range victims {
-		_ = f.Close() // the data stays in the page cache: see Handles
+	for _, v := range victims {
+		v.x.putAwayLocked(v.f)
+		v.x.mu.Unlock()
 	}
 }

@@ -34,7 +34,7 @@ func (h *Handles) relieve(f func() error) error {
 		}
 		before := h.OpenCount()
 		h.evict(before / 2)
-		if h.OpenCount() == before {
+		if h.OpenCount() >= before {
 			time.Sleep(pause)
 			pause *= 2
 		}

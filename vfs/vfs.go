@@ -72,13 +72,17 @@ var ErrLocked = errors.New("locked by another process")
 
 // Region is a range of a file that can be sent to a client without passing through user space.
 // The zero Region is empty. Whoever holds a Region calls Release exactly once; until then the file stays
-// open and readable even if it is renamed or removed meanwhile.
+// open and readable even if it is renamed or removed meanwhile, unless the holder calls [Region.Yield].
 type Region struct {
 	File   File
 	Offset int64
 	Length int
 	// release gives the file back; nil when nothing is held.
 	release func()
+	// handle is acquired for a Region that it has made; Offset+shift is the place in its file, which may be Layered.
+	handle *Handle
+	shift  int64
+	lent   bool // counted by handle.lend
 }
 
 // NewRegion returns a Region over length bytes of f from offset; release runs at Release and may be nil. Of a [Layered]
@@ -94,6 +98,13 @@ func NewRegion(f File, offset int64, length int, release func()) Region {
 
 // Release gives the file back to its owner. The Region must not be used afterwards.
 func (r *Region) Release() {
+	if x := r.handle; x != nil {
+		if r.lent {
+			x.unlend()
+		}
+		x.Release()
+		r.handle = nil
+	}
 	if r.release != nil {
 		r.release()
 		r.release = nil

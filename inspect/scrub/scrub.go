@@ -66,6 +66,7 @@ func Start(o Options) *Scrubber {
 		o.Now = time.Now
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	o.FS = waitingFS{o.FS, ctx}
 	s := &Scrubber{o: o, cancel: cancel, done: make(chan struct{}), status: Status{Dirs: map[string]Place{}}}
 	s.verify = verify.Options{FS: o.FS, BytesPerSecond: max(1, o.BytesPerSecond), Progress: s.read}
 	go s.run(ctx)

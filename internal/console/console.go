@@ -32,12 +32,17 @@ type Server struct {
 type Options struct {
 	// Profiles adds /debug/pprof/.
 	Profiles bool
+	// MaxConnections is how many are served at a time, while further ones wait; 0: any number.
+	MaxConnections int
 }
 
 // Start serves the pages about n on l, which it takes over.
 func Start(l net.Listener, n Node, o Options) *Server {
 	s := &Server{l: l, done: make(chan struct{})}
 	s.http = &http.Server{Handler: Handler(n, o), ReadHeaderTimeout: headerTimeout, WriteTimeout: writeTimeout, MaxHeaderBytes: maxHeader}
+	if o.MaxConnections > 0 {
+		bound(s.http, o.MaxConnections)
+	}
 	go func() {
 		defer close(s.done)
 		if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {

@@ -55,6 +55,7 @@ func (p *Partition) Fetch(r Read) (Fetched, error) {
 		}
 	}
 	info, err := log.Read(r.Offset, r.Isolation, r.MaxBytes, r.AtLeastOne)
+	info.Region.Yield() // a reply has one for each partition, and its client may never take it
 	return Fetched{ReadInfo: info}, err
 }
 

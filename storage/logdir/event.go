@@ -7,6 +7,7 @@ import (
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/cleaner"
+	"github.com/samsalog/samsa/vfs"
 )
 
 // EventKind says what happened.
@@ -52,6 +53,8 @@ const (
 	CompactionPostponed
 	// TaskFailed: a background task had an error with one partition or file, and went on.
 	TaskFailed
+	// NoDescriptors: something was refused because no more files may be opened. At most one a minute and directory.
+	NoDescriptors
 )
 
 // Event is something that a person should hear.
@@ -114,6 +117,8 @@ func (e Event) String() string {
 		if e.Biggest != "" {
 			fmt.Fprintf(&s, "; the biggest topics are %s", e.Biggest)
 		}
+	case NoDescriptors:
+		s.WriteString("no more files may be opened: requests that need one are refused until others are closed; raise the limit (ulimit -n, LimitNOFILE)")
 	case DirRoom:
 		fmt.Fprintf(&s, "log directory %s has room again (%d bytes are free)", e.Dir, e.Bytes)
 	case Progress:
@@ -123,7 +128,11 @@ func (e Event) String() string {
 	case CompactionFailed:
 		fmt.Fprintf(&s, "%v could not be compacted and keeps growing until the next start; its records are as they were, other logs go on", e.TopicPartition)
 	case CompactionPostponed:
-		fmt.Fprintf(&s, "%v could not be compacted for lack of space; nothing was changed, it is tried again", e.TopicPartition)
+		lack := "space"
+		if vfs.IsExhausted(e.Err) {
+			lack = "file descriptors"
+		}
+		fmt.Fprintf(&s, "%v could not be compacted for lack of %s; nothing was changed, it is tried again", e.TopicPartition, lack)
 	case TaskFailed:
 		fmt.Fprintf(&s, "%s of %v failed; others go on", e.Task, e.TopicPartition)
 		if e.Path != "" {

@@ -62,6 +62,8 @@ func (m *Manager) openDirs() error {
 		err := m.openDir(d)
 		switch {
 		case err == nil:
+		case vfs.IsExhausted(err):
+			return fmt.Errorf("no more files may be opened, raise the limit (ulimit -n): %w", err)
 		case isShortage(err): // the disk is sound, so it must not go offline; and without a lock it cannot be used
 			return fmt.Errorf("log directory %s cannot be locked for want of room: %w", path, err)
 		case errors.Is(err, ErrLocked), errors.Is(err, ErrNotFormatted), errors.Is(err, ErrInconsistent), !isIO(err):

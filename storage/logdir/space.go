@@ -34,10 +34,32 @@ type room struct {
 	short error
 	// toldAt is when that was reported last.
 	toldAt time.Time
+	// starved: something found no descriptor since the last look; starvedAt is when that was reported last.
+	starved   bool
+	starvedAt time.Time
 }
 
-// noteShort hears that something found no room in a directory.
+// noteStarved hears that something found no descriptor. The directory has room as before, so what is deleted keeps its delay.
+func (m *Manager) noteStarved(d *dir, err error) {
+	now := m.o.Now()
+	m.mu.Lock()
+	d.room.starved = true
+	tell := now.Sub(d.room.starvedAt) >= tellAgain
+	if tell {
+		d.room.starvedAt = now
+	}
+	m.mu.Unlock()
+	if tell {
+		m.report(Event{Kind: NoDescriptors, Dir: d.path, Err: err})
+	}
+}
+
+// noteShort hears that something found no room in a directory, or no descriptor.
 func (m *Manager) noteShort(d *dir, err error) {
+	if vfs.IsExhausted(err) {
+		m.noteStarved(d, err)
+		return
+	}
 	now := m.o.Now()
 	m.mu.Lock()
 	known := d.room.short != nil
@@ -100,8 +122,8 @@ func (m *Manager) checkSpace() []error {
 func (m *Manager) noteRoom(d *dir, usable int64) bool {
 	m.mu.Lock()
 	was := d.room.short
-	d.room.short = nil
-	waiting := was != nil
+	waiting := was != nil || d.room.starved
+	d.room.short, d.room.starved = nil, false
 	for _, err := range d.unloaded {
 		waiting = waiting || errors.Is(err, storage.ErrShortage)
 	}

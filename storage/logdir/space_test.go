@@ -276,6 +276,9 @@ func TestR29NoDescriptorTakesNoDirectoryOffline(t *testing.T) {
 		m.retain()
 		m.flush()
 		none.Store(false)
+		if full, told := r.events.of(DirFull), r.events.of(NoDescriptors); len(full) > 0 || len(told) != 1 || !m.hasRoom(m.dirs[0]) {
+			t.Errorf("told of the disk: %v; of descriptors: %v", full, told)
+		}
 		if refused == 0 {
 			t.Error("nothing was refused")
 		}

@@ -44,9 +44,9 @@ func wrongIndex(err error) bool {
 	return errors.Is(err, errIndex) || errors.Is(err, fs.ErrNotExist)
 }
 
-// asIndexError wraps what an index lookup returned, unless it says that the segment is gone.
+// asIndexError wraps what an index lookup returned, unless it says that the segment is gone or no descriptor was left.
 func asIndexError(err error) error {
-	if err == nil || errors.Is(err, fs.ErrClosed) {
+	if err == nil || errors.Is(err, fs.ErrClosed) || vfs.IsExhausted(err) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", errIndex, err)

@@ -44,9 +44,8 @@ type Options struct {
 
 // Segment is one `.log` with its indexes.
 type Segment struct {
-	o    Options // Dir and State may change by renaming; the rest does not
-	log  *vfs.Handle
-	give func() // log.Release
+	o   Options // Dir and State may change by renaming; the rest does not
+	log *vfs.Handle
 
 	// size is the number of bytes that hold batches. The file may be longer: preallocation, or a write that failed.
 	size atomic.Int64
@@ -149,7 +148,7 @@ func newSegment(o Options, active bool) *Segment {
 	return s
 }
 
-func (s *Segment) setLog(h *vfs.Handle) { s.log, s.give = h, h.Release }
+func (s *Segment) setLog(h *vfs.Handle) { s.log = h }
 
 func (s *Segment) openIndexes(active bool) error {
 	offsets, err := index.OpenOffset(s.o.Handles, s.path(OffsetIndexSuffix), s.o.Base, s.o.IndexBytes, active)
@@ -228,11 +227,7 @@ func (s *Segment) withFile(f func(vfs.File) error) error {
 
 // Region returns length bytes from pos as something that can be sent.
 func (s *Segment) Region(pos int64, length int) (vfs.Region, error) {
-	file, err := s.log.Acquire()
-	if err != nil {
-		return vfs.Region{}, err
-	}
-	return vfs.NewRegion(file, pos, length, s.give), nil
+	return s.log.Region(pos, length)
 }
 
 // Sync makes the log and its indexes durable. It may run beside appends: what was appended before the call is covered.
@@ -275,6 +270,7 @@ var suffixes = [...]string{LogSuffix, OffsetIndexSuffix, TimeIndexSuffix, TxnInd
 func (s *Segment) MarkDeleted() ([]string, error) {
 	s.heal.Lock()
 	defer s.heal.Unlock()
+	s.log.Retire() // the next compaction gives another segment the same name
 	var paths []string
 	for _, suffix := range suffixes {
 		to := s.path(suffix) + DeletedSuffix
