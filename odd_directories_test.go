@@ -42,9 +42,11 @@ func TestRefusedDirectories(t *testing.T) {
 		"newer metadata.version":   {clean, func(s *spoiler) { s.records(&stored.FeatureLevelRecord{Name: "metadata.version", FeatureLevel: 34}) }, metadata.ErrTooNew, "metadata.version at level 34", nil},
 		"unknown feature":          {clean, func(s *spoiler) { s.records(&stored.FeatureLevelRecord{Name: "shiny.version", FeatureLevel: 1}) }, metadata.ErrTooNew, "shiny.version", nil},
 		"newer kraft.version":      {clean, func(s *spoiler) { s.control(record.ControlKRaftVersion, &stored.KRaftVersionRecord{KRaftVersion: 2}) }, metadata.ErrTooNew, "kraft.version", nil},
-		"damaged snapshot":         {clean, func(s *spoiler) { s.flip(s.newestSnapshot(), 100) }, metadata.ErrInvalidSnapshot, ".checkpoint", nil},
+		"damaged snapshot, no log": {clean, func(s *spoiler) { s.flip(s.newestSnapshot(), 100); s.remove(metadataLog) }, metadata.ErrInvalidSnapshot, ".checkpoint", nil},
 		"hole in the metadata log": {clean, func(s *spoiler) { s.flip(metadataLog, 5000) }, metadata.ErrDamaged, "byte 4", nil},
-		"damaged quorum-state":     {clean, func(s *spoiler) { putFile(s.t, s.mem, "/data/__cluster_metadata-0/quorum-state", 0o644, []byte("{")) }, nil, "quorum-state", nil},
+		"newer quorum-state": {clean, func(s *spoiler) {
+			putFile(s.t, s.mem, "/data/__cluster_metadata-0/quorum-state", 0o644, []byte(`{"data_version":2}`))
+		}, metadata.ErrTooNew, "quorum-state", nil},
 		"replicas elsewhere": {clean, func(s *spoiler) {
 			m := stored.NewPartitionChangeRecord()
 			m.PartitionID, m.TopicID, m.Replicas, m.Directories = 0, s.topic("rolled").ID, []int32{1, 2}, []record.UUID{{}, {}}
@@ -193,6 +195,7 @@ func TestOddDirectoriesAreServed(t *testing.T) {
 		}, nil},
 		"no metadata log, but its snapshots": {func(s *spoiler) { s.remove(metadataLog) }, nil},
 		"no quorum-state":                    {func(s *spoiler) { s.remove("/data/__cluster_metadata-0/quorum-state") }, nil},
+		"damaged snapshot":                   {func(s *spoiler) { s.flip(s.newestSnapshot(), 100) }, nil},
 		"damaged checkpoints": {func(s *spoiler) {
 			putFile(s.t, s.mem, "/data/cleaner-offset-checkpoint", 0o644, []byte("0\n9\n"))
 			putFile(s.t, s.mem, "/data/replication-offset-checkpoint", 0o644, []byte("\x00\x00"))

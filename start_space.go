@@ -98,14 +98,15 @@ func (s *starting) observeDirs(e logdir.Event) {
 		if e.Count > 0 { // a new directory has not been closed in order either, and that is nothing to tell
 			s.log.Info(e.String())
 		}
-	case logdir.DirFull, logdir.NoDescriptors, logdir.PartitionFailed, logdir.TaskFailed:
+	case logdir.DirFull, logdir.NoDescriptors, logdir.PartitionFailed, logdir.TaskFailed, logdir.CheckpointUnreadable:
 		s.log.Warn(e.String())
 	case logdir.LogEvent:
-		if e.Log.Kind == storage.DamageKept || e.Log.Kind == storage.SegmentsDropped || e.Log.Kind == storage.RetentionHeld {
+		switch e.Log.Kind {
+		case storage.DamageKept, storage.SegmentsDropped, storage.RetentionHeld, storage.EpochsRebuilt, storage.TopicIDRestored:
 			s.log.Warn(e.String())
-			return
+		default:
+			s.log.Info(e.String())
 		}
-		s.log.Info(e.String())
 	default:
 		s.log.Info(e.String())
 	}

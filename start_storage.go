@@ -47,6 +47,7 @@ func (s *starting) openDirectories(context.Context) error {
 		InitialDelay:           l.Duration("log.initial.task.delay.ms"),
 		ProducerExpiry:         s.producerExpiry,
 		BrokerEpoch:            s.b.epoch.Load,
+		TopicID:                s.topicID,
 		Cleaner:                s.cleaner(),
 		MaxOpenFiles:           s.descriptors().files,
 		ReserveBytes:           func() int64 { return l.Int64("samsa.log.dir.reserve.bytes") },
@@ -190,8 +191,7 @@ func (s *starting) loadLogs(ctx context.Context) error {
 	l := s.layers(image)
 	var configs sync.Map // by topic id: a topic has many partitions, and working its settings out takes longer than opening one
 	return s.b.dirs.Load(ctx, func(tp record.TopicPartition, id record.UUID) (storage.Config, bool) {
-		t := image.Topics.ByID(id)
-		if t == nil || t.Name != tp.Topic || int(tp.Partition) >= len(t.Partitions) || !slices.Contains(t.Partitions[tp.Partition].Replicas, node) {
+		if !hosts(node, image.Topics.ByID(id), tp) {
 			return storage.Config{}, false
 		}
 		c, ok := configs.Load(id)
@@ -201,6 +201,20 @@ func (s *starting) loadLogs(ctx context.Context) error {
 		}
 		return c.(storage.Config), true
 	})
+}
+
+// topicID is the id of the topic that has the partition on this node, zero if none has.
+func (s *starting) topicID(tp record.TopicPartition) record.UUID {
+	t := s.b.store.Image().Topics.ByName(tp.Topic)
+	if !hosts(s.nodeID(), t, tp) {
+		return record.UUID{}
+	}
+	return t.ID
+}
+
+// hosts reports whether tp is a partition of t, which may be nil, with a replica on node.
+func hosts(node int32, t *metadata.Topic, tp record.TopicPartition) bool {
+	return t != nil && t.Name == tp.Topic && int(tp.Partition) < len(t.Partitions) && slices.Contains(t.Partitions[tp.Partition].Replicas, node)
 }
 
 // orNever turns Kafka's "0 means never" into the store's "negative means never".

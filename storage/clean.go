@@ -90,19 +90,9 @@ func (c *Cleaning) Err() error {
 // Aborted returns the aborted transactions that overlap from … to-1, as the indexes of the segments from the one that
 // holds from on tell. It looks at the log as it is now, the active segment included: the marker may be there.
 func (c *Cleaning) Aborted(from, to record.Offset) ([]index.AbortedTxn, error) {
+	defer c.l.tell()
 	list := c.l.list()
-	var all []index.AbortedTxn
-	for _, s := range list[max(0, floor(list, from)):] {
-		found, complete, err := s.Aborted(from, to)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, found...)
-		if complete {
-			break
-		}
-	}
-	return all, nil
+	return c.l.abortedBetween(list[max(0, floor(list, from)):], from, to)
 }
 
 // Producers returns the newest state of every producer: what the log remembers of them must survive.

@@ -27,6 +27,8 @@
 //   - LOG-8: the high watermark never moves back, except to the log end by truncation.
 //   - LOG-9: where there is no room or no descriptor (ErrShortage) the log is as it was before the call, or holds the
 //     records and keeps its recovery point: it is not latched. Only an fsync that fails is final for any reason.
+//   - LOG-10: the files beside the log say nothing against it. One that is cut or gone is made anew from the log, by loading
+//     or before the first answer that depends on it (docs/formats/damage.md).
 //
 // # Concurrency
 //

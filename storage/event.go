@@ -10,7 +10,7 @@ import (
 // EventKind says what happened.
 type EventKind int8
 
-// The kinds of events. Those up to IndexRebuilt cost no records; the others do, or may have.
+// The kinds of events. Those up to IndexRebuilt cost no records; those up to DamageKept do, or may have.
 const (
 	// Recovering: the log was not closed in order; From is where reading begins, Bytes how much there is.
 	Recovering EventKind = iota
@@ -31,11 +31,15 @@ const (
 	Refused
 	// RetentionHeld: a timestamp in the future, Until, keeps the oldest segment, and with it all others, from expiring.
 	RetentionHeld
+	// EpochsRebuilt: the leader epochs were damaged or incomplete and were found in the log again.
+	EpochsRebuilt
+	// TopicIDRestored: partition.metadata was missing or damaged and was written with Options.TopicID.
+	TopicIDRestored
 )
 
 var eventNames = [...]string{
 	"recovering", "leftover removed", "snapshot discarded", "index rebuilt", "tail cut", "segment dropped", "damage kept",
-	"refused", "retention held",
+	"refused", "retention held", "epochs rebuilt", "topic id restored",
 }
 
 // String returns a short name.
@@ -80,6 +84,10 @@ func (e Event) what() string {
 		return fmt.Sprintf("producer snapshot %s is unreadable and was removed; the state is rebuilt from an older one and the log", e.File)
 	case IndexRebuilt:
 		return fmt.Sprintf("index %s was rebuilt from the log; no records were touched", e.File)
+	case EpochsRebuilt:
+		return fmt.Sprintf("%s was rebuilt from the log; no records were touched", e.File)
+	case TopicIDRestored:
+		return fmt.Sprintf("%s was missing or damaged and was written anew: the directory is taken for the topic whose name it has", e.File)
 	case TailCut:
 		return fmt.Sprintf("cut %d bytes of an unfinished write at byte %d of %s, offset %d", e.Bytes, e.Position, e.File, e.From)
 	case SegmentsDropped:

@@ -24,6 +24,10 @@ type loading struct {
 	gaps bool
 	// emptyEnd: the last segment and its indexes have no bytes, so there is nothing in it to recover.
 	emptyEnd bool
+	// believed is the offset below which the log was not read: there the files beside it are taken at their word.
+	believed record.Offset
+	// cutSnapshots are the offsets of snapshots that have an impossible length.
+	cutSnapshots []record.Offset
 }
 
 // run repairs what must be repaired, finds the end, and restores the producers' state.
@@ -36,43 +40,24 @@ func (ld *loading) run(files []file) error {
 	if err := ld.repairSealed(files[:min(first, from)]); err != nil {
 		return err
 	}
+	if err := ld.repairSnapshots(ld.list[:min(first, from)+1]); err != nil {
+		return err
+	}
 	if first == len(ld.list) {
 		ok, err := ld.openClean(files[from])
 		if err != nil {
 			return err
 		}
 		if ok {
+			if err := ld.repairTxnIndex(ld.list[from], files[from]); err != nil {
+				return err
+			}
 			return ld.restore()
 		}
 		first = from // its index cannot be trusted: make it anew
 	}
-	return ld.recover(first)
+	return ld.recover(first, files[first])
 }
-
-// repairSealed looks after sealed segments whose indexes are incomplete; their logs are trusted.
-func (ld *loading) repairSealed(files []file) error {
-	for i, f := range files {
-		s := ld.list[i]
-		if !f.index || !f.timeIndex {
-			if err := s.Repair(errMissingIndex); err != nil {
-				return err
-			}
-		}
-		if !f.txnIndex {
-			continue
-		}
-		if err := s.TxnIndexSanity(); errors.Is(err, record.ErrCorruptBatch) {
-			if err := ld.rebuildTxnIndex(s, err); err != nil {
-				return err
-			}
-		} else if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-var errMissingIndex = errors.New("an index file is missing")
 
 // openClean opens the active segment of a log that was closed in order: it reads from the last index entry on. ok is
 // false if what it finds contradicts that.
@@ -103,9 +88,7 @@ func (ld *loading) openClean(f file) (ok bool, err error) {
 // restore brings back the producers of a log that was closed in order.
 func (ld *loading) restore() error {
 	l := ld.l
-	if len(l.snapshots.Offsets()) == 0 && ld.end > 0 && l.o.Clean {
-		return ld.startSnapshots()
-	}
+	ld.believed = ld.end
 	if err := l.snapshots.RemoveStray(ld.bases()); err != nil {
 		return err
 	}
@@ -117,24 +100,6 @@ func (ld *loading) restore() error {
 		return err
 	}
 	return ld.finish(state)
-}
-
-// startSnapshots is for a log of a release that had none: empty ones at the last two bases and at the end, without
-// reading the log, so that the next crash does not read all of it either.
-func (ld *loading) startSnapshots() error {
-	ld.producers = producer.New(ld.l.o.ProducerExpiry)
-	ld.producers.SetMapEnd(ld.end)
-	empty := producer.EncodeSnapshot(nil)
-	bases := ld.bases()
-	for _, o := range append(bases[max(0, len(bases)-2):], ld.end) {
-		if o == 0 {
-			continue
-		}
-		if err := ld.l.snapshots.Write(o, empty); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // finish completes the state and saves it, so that the next start finds it.
@@ -172,14 +137,20 @@ func (ld *loading) bases() []record.Offset {
 
 // recover reads the segments from list[first] on, checks every batch from the recovery point on, and makes indexes and
 // producers' state anew.
-func (ld *loading) recover(first int) error {
+func (ld *loading) recover(first int, f file) error {
 	l := ld.l
 	if err := l.snapshots.RemoveStray(ld.bases()); err != nil {
 		return err
 	}
-	pos, from := ld.startOf(ld.list[first])
+	pos, from := ld.startOf(ld.list[first], f)
+	ld.believed = from
 	ld.announce(first, pos, from)
+	base := ld.list[first].Base()
+	had := l.snapshots.Has(base)
 	state, err := l.producersAt(ld.list[:first+1], from, from)
+	if err == nil && had && base < from && !l.snapshots.Has(base) { // it was damaged
+		err = ld.remakeSnapshot(base)
+	}
 	if err != nil {
 		return err
 	}
@@ -215,6 +186,11 @@ func (ld *loading) recover(first int) error {
 	if err := l.snapshots.RemoveIf(func(o record.Offset) bool { return o > ld.end || o < ld.list[0].Base() }); err != nil {
 		return err
 	}
+	if l.savedState() > ld.believed { // nobody has read it yet, and the next start would count on it
+		if _, _, _, err := l.snapshots.LoadNewest(ld.end, l.discarded); err != nil {
+			return err
+		}
+	}
 	return ld.finish(state)
 }
 
@@ -222,7 +198,7 @@ func (ld *loading) recover(first int) error {
 // so that what follows would be a log with a hole: bytes were cut, or the end of the file never reached the disk. Holes
 // that compaction left are no reason; where it has been at work they are found inside of segments too.
 func (ld *loading) lost(r *recovering, base record.Offset) bool {
-	if r.next == base || r.kept {
+	if r.next == base || r.kept || ld.l.o.RecoveryPointLost {
 		return false
 	}
 	ld.gaps = ld.gaps || r.gaps
@@ -242,8 +218,8 @@ func (ld *loading) announce(first int, pos int64, from record.Offset) {
 
 // startOf returns where recovery of the first segment begins: at the recovery point, if the indexes lead there and can
 // be trusted below it; else at the segment's begin.
-func (ld *loading) startOf(s *segment.Segment) (int64, record.Offset) {
-	if ld.recoveryPoint > s.Base() && !ld.l.o.Clean {
+func (ld *loading) startOf(s *segment.Segment, f file) (int64, record.Offset) {
+	if ld.recoveryPoint > s.Base() && !ld.l.o.Clean && txnIndexDamage(s, f) == nil {
 		if pos, next, ok := s.Trusted(ld.recoveryPoint); ok {
 			return pos, next
 		}

@@ -50,7 +50,7 @@ func (l *Log) load() error {
 		return err
 	}
 	created := l.o.New || len(files) == 0
-	if l.epochs, err = epoch.Open(l.o.FS, l.path(epoch.File)); err != nil {
+	if l.epochs, err = epoch.Salvage(l.o.FS, l.path(epoch.File)); err != nil {
 		return err
 	}
 	l.snapshots = producer.OpenSnapshots(l.o.FS, l.Dir(), entries)
@@ -58,7 +58,7 @@ func (l *Log) load() error {
 	if err := l.loadTopicID(created); err != nil {
 		return err
 	}
-	if err := l.loadSegments(files); err != nil || !created {
+	if err := l.loadSegments(files, entries); err != nil || !created {
 		return err
 	}
 	// After the files, so that the whole new directory becomes durable.
@@ -77,7 +77,7 @@ func (l *Log) readDir() ([]fs.DirEntry, error) {
 	return entries, err
 }
 
-// loadTopicID reads partition.metadata, or writes it when the id is known and the file is not there.
+// loadTopicID reads partition.metadata, or writes it when the id is known and the file is missing or malformed.
 func (l *Log) loadTopicID(created bool) error {
 	if l.o.TopicIDStored {
 		l.topicID = l.o.TopicID
@@ -86,7 +86,7 @@ func (l *Log) loadTopicID(created bool) error {
 	path := l.path(checkpoint.PartitionMetadataFile)
 	id, err := checkpoint.ReadPartitionMetadata(l.o.FS, path)
 	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, checkpoint.ErrFormat) && checkpoint.CouldName(l.o.FS, path, l.o.TopicID):
 		l.topicID = l.o.TopicID
 		if id = l.o.TopicID; id.IsZero() {
 			return nil
@@ -94,7 +94,11 @@ func (l *Log) loadTopicID(created bool) error {
 		if created {
 			return checkpoint.CreatePartitionMetadata(l.o.FS, path, id)
 		}
-		return checkpoint.WritePartitionMetadata(l.o.FS, path, id)
+		if err := checkpoint.WritePartitionMetadata(l.o.FS, path, id); err != nil {
+			return err
+		}
+		l.event(Event{Kind: TopicIDRestored, File: path})
+		return nil
 	case err != nil:
 		return err
 	case !l.o.TopicID.IsZero() && id != l.o.TopicID:
@@ -105,7 +109,7 @@ func (l *Log) loadTopicID(created bool) error {
 }
 
 // loadSegments opens the segments that are there, finds the offsets, and restores the producers.
-func (l *Log) loadSegments(files []file) error {
+func (l *Log) loadSegments(files []file, entries []fs.DirEntry) error {
 	if len(files) == 0 {
 		return l.loadEmpty()
 	}
@@ -126,6 +130,7 @@ func (l *Log) loadSegments(files []file) error {
 	}
 	list = l.list()
 	ld := loading{l: l, list: list, recoveryPoint: l.o.RecoveryPoint, logStart: max(l.o.LogStartOffset, list[0].Base())}
+	ld.cutSnapshots = producer.CutSnapshots(entries)
 	if err := ld.run(files); err != nil {
 		return err
 	}
@@ -177,6 +182,10 @@ func (l *Log) loadBehind(logStart record.Offset) error {
 
 // publish makes a loaded log visible.
 func (l *Log) publish(ld *loading) error {
+	if err := ld.mendEpochs(); err != nil {
+		return err
+	}
+	l.unchecked.below = ld.believed
 	rp := ld.end
 	if !l.o.Clean { // recovering has made nothing durable (LOG-5)
 		rp = min(rp, ld.recoveryPoint)

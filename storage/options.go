@@ -30,6 +30,9 @@ type Options struct {
 	Config       Config
 	// RecoveryPoint and LogStartOffset come from the directory's checkpoints; 0 when there are none.
 	RecoveryPoint, LogStartOffset record.Offset
+	// RecoveryPointLost: its checkpoint is damaged, so more may have been durable than RecoveryPoint says. Recovery then cuts
+	// nothing but the end of the last segment.
+	RecoveryPointLost bool
 	// Clean: the directory was closed in order, so that indexes and the end of the log can be trusted.
 	Clean bool
 	// Now is the clock; nil: time.Now.

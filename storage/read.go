@@ -164,22 +164,11 @@ func (l *Log) cut(info *ReadInfo, s *segment.Segment, loc *segment.Location, lim
 // aborted collects the aborted transactions that overlap the region, from the segments on, of which the first was read.
 func (l *Log) aborted(list []*segment.Segment, start record.Offset, info *ReadInfo, end record.Offset) ([]index.AbortedTxn, error) {
 	to, ok := list[0].UpperBound(info.Region.Offset, info.Region.Length)
-	if !ok {
+	if !ok || to <= start {
 		to = end
 		if len(list) > 1 {
 			to = list[1].Base()
 		}
 	}
-	all := []index.AbortedTxn{}
-	for _, s := range list {
-		found, complete, err := s.Aborted(start, to)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, found...)
-		if complete {
-			break
-		}
-	}
-	return all, nil
+	return l.abortedBetween(list, start, to)
 }

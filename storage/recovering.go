@@ -72,20 +72,20 @@ func (r *recovering) take(rec *segment.Recovery) error {
 	if err != nil {
 		marker = nil // a marker that cannot be read ends nothing; the batch is sound, so it stays
 	}
-	return absorb(r.state, h, marker, r.s)
+	return absorb(r.state, h, marker, r.s.AppendAborted)
 }
 
-// absorb lets a batch of the log change the producers' state, and index its aborted transaction in s unless that is nil.
-func absorb(state *producer.State, h *record.Header, marker *record.EndTxnMarker, s *segment.Segment) error {
+// absorb lets a batch of the log change the producers' state, and hands a transaction that it aborts to aborted unless that is nil.
+func absorb(state *producer.State, h *record.Header, marker *record.EndTxnMarker, aborted func(index.AbortedTxn) error) error {
 	if err := state.Stage(h, marker, producer.Rules{Source: producer.FromLog}); err != nil {
 		state.Discard()
 		return err
 	}
 	for _, t := range state.Commit(h.NextOffset(), 0) {
-		if !t.Aborted || s == nil {
+		if !t.Aborted || aborted == nil {
 			continue
 		}
-		if err := s.AppendAborted(abortedTxn(t)); err != nil {
+		if err := aborted(abortedTxn(t)); err != nil {
 			return err
 		}
 	}
@@ -103,7 +103,8 @@ func (r *recovering) damaged(rec *segment.Recovery) (more bool, err error) {
 	if d == nil {
 		return false, nil
 	}
-	if d.Expected >= r.ld.recoveryPoint && !r.ld.l.o.Clean {
+	durable := l.o.Clean || l.o.RecoveryPointLost && r.s != l.active()
+	if d.Expected >= r.ld.recoveryPoint && !durable {
 		bytes, err := rec.Cut()
 		if err != nil {
 			return false, err
@@ -124,20 +125,4 @@ func (r *recovering) damaged(rec *segment.Recovery) (more bool, err error) {
 	l.event(Event{Kind: DamageKept, File: r.s.Path(), Position: d.Position, Bytes: behind - d.Position,
 		From: d.Expected, To: to, Err: d.Reason})
 	return ok, nil
-}
-
-// rebuildTxnIndex makes the transaction index of a sealed segment anew from its markers.
-func (ld *loading) rebuildTxnIndex(s *segment.Segment, cause error) error {
-	state, err := ld.l.producersAt(ld.list, s.Base(), s.Base())
-	if err != nil {
-		return err
-	}
-	if err := s.ResetTxnIndex(); err != nil {
-		return err
-	}
-	if err := replay(state, s, 0, s.Size(), s); err != nil {
-		return err
-	}
-	ld.l.rebuilt(s.TxnIndexPath(), cause)
-	return nil
 }

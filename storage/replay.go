@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/samsalog/samsa/record"
+	"github.com/samsalog/samsa/storage/index"
 	"github.com/samsalog/samsa/storage/producer"
 	"github.com/samsalog/samsa/storage/segment"
 )
@@ -12,9 +13,7 @@ import (
 // the batch headers between it and end.
 func (l *Log) producersAt(list []*segment.Segment, upTo, end record.Offset) (*producer.State, error) {
 	state := producer.New(l.o.ProducerExpiry)
-	entries, from, ok, err := l.snapshots.LoadNewest(upTo, func(path string, err error) {
-		l.event(Event{Kind: SnapshotDiscarded, File: path, Err: err})
-	})
+	entries, from, ok, err := l.snapshots.LoadNewest(upTo, l.discarded)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +37,7 @@ func (l *Log) producersAt(list []*segment.Segment, upTo, end record.Offset) (*pr
 		if behind, ok, err := s.Find(end, s.Size()); err == nil && ok {
 			limit = behind.Position
 		}
-		if err := replay(state, s, loc.Position, limit, nil); err != nil {
+		if err := replay(state, s, loc.Position, limit, nil); unlessDamage(err) != nil {
 			return nil, err
 		}
 	}
@@ -46,9 +45,9 @@ func (l *Log) producersAt(list []*segment.Segment, upTo, end record.Offset) (*pr
 	return state, nil
 }
 
-// replay lets the batches in the bytes from … limit-1 of s change the state. Damage ends it: what cannot be read has no
-// effect, and recovery or a reader reports it. Aborted transactions go into the index of into, unless that is nil.
-func replay(state *producer.State, s *segment.Segment, from, limit int64, into *segment.Segment) error {
+// replay lets the batches in the bytes from … limit-1 of s change the state. Damage ends it with its error.
+// Aborted transactions are handed to aborted, unless that is nil.
+func replay(state *producer.State, s *segment.Segment, from, limit int64, aborted func(index.AbortedTxn) error) error {
 	sc, err := s.Scan(from, limit)
 	if err != nil {
 		return err
@@ -62,14 +61,11 @@ func replay(state *producer.State, s *segment.Segment, from, limit int64, into *
 		if err != nil {
 			marker = nil
 		}
-		if err := absorb(state, sc.Header(), marker, into); err != nil {
+		if err := absorb(state, sc.Header(), marker, aborted); err != nil {
 			return err
 		}
 	}
-	if err := sc.Err(); err != nil && !errors.Is(err, record.ErrCorruptBatch) {
-		return err
-	}
-	return nil
+	return sc.Err()
 }
 
 // Budget of recall: headers are read for at most this much of disk, however long the log is. A page counts whole.

@@ -71,6 +71,9 @@ func (l *Log) DeleteOldSegments() (int, error) {
 func (l *Log) warmTimestamps(before int64) error {
 	for _, s := range l.list() {
 		ts, err := s.LargestTimestamp()
+		if err == nil && ts < before {
+			err = s.ConfirmLargest()
+		}
 		if errors.Is(err, fs.ErrClosed) || errors.Is(err, fs.ErrNotExist) {
 			return nil // deleted meanwhile
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/record"
+	"github.com/samsalog/samsa/storage/index"
 	"github.com/samsalog/samsa/storage/segment"
 )
 
@@ -17,6 +18,8 @@ type file struct {
 	// index, timeIndex and txnIndex tell which files exist; indexBytes is how long the first two are together.
 	index, timeIndex, txnIndex bool
 	indexBytes                 int64
+	// indexCut: one of the first two ends inside an entry. txnIndexCut: the third does, or has none.
+	indexCut, txnIndexCut bool
 }
 
 // empty reports whether log and indexes are there without a byte in them.
@@ -222,12 +225,15 @@ func (l *Log) pair(list []found) ([]file, error) {
 		switch f.Suffix {
 		case segment.OffsetIndexSuffix:
 			files[i].index = true
+			files[i].indexCut = files[i].indexCut || f.size%index.OffsetEntrySize != 0
 			files[i].indexBytes += f.size
 		case segment.TimeIndexSuffix:
 			files[i].timeIndex = true
+			files[i].indexCut = files[i].indexCut || f.size%index.TimeEntrySize != 0
 			files[i].indexBytes += f.size
 		case segment.TxnIndexSuffix:
 			files[i].txnIndex = true
+			files[i].txnIndexCut = f.size == 0 || f.size%index.TxnEntrySize != 0
 		}
 		return false
 	})

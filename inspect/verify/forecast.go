@@ -150,6 +150,8 @@ func (p *Place) judge(fsys vfs.FS, t *Topic, node int32, twice bool) {
 		p.Is, p.Why = Offline, Twice
 	case none && !holdsLog(fsys, p.Path()):
 		p.Is, p.Why = LeftAlone, NoLog
+	case (none || errors.Is(err, checkpoint.ErrFormat)) && p.takenByName(fsys, t, node):
+		p.Is = Served
 	case err != nil && !none:
 		p.Is, p.Why = Offline, UnreadableID
 	case none && t != nil:
@@ -157,6 +159,15 @@ func (p *Place) judge(fsys vfs.FS, t *Topic, node int32, twice bool) {
 	default:
 		p.Is, p.Why = p.claim(t, node)
 	}
+}
+
+// takenByName reports whether a directory that has lost its topic id gets that of t, the topic that has its name.
+func (p *Place) takenByName(fsys vfs.FS, t *Topic, node int32) bool {
+	if t == nil {
+		return false
+	}
+	fate, _ := (&Place{Of: p.Of, ID: t.ID}).claim(t, node)
+	return fate == Served && checkpoint.CouldName(fsys, filepath.Join(p.Path(), checkpoint.PartitionMetadataFile), t.ID)
 }
 
 // claim holds the directory against the topic that has its name; nil: there is none.

@@ -116,7 +116,7 @@ func (c *checker) topicID() {
 		return // a directory just formatted has a snapshot only
 	}
 	c.state.BadMetadata = true
-	c.out(about(PartitionMeta, Error, path, err.Error(), "A broker does not know which topic this is, and sets the directory aside as a stray"))
+	c.out(about(PartitionMeta, Error, path, err.Error(), "Samsa takes the id of the topic that has this name; Apache Kafka sets the directory aside as a stray, or fails on it"))
 }
 
 // bare is a directory that holds segments and nothing else: some `.log` files to look at, not a broker's partition.
@@ -134,7 +134,7 @@ func (c *checker) readEpochs() {
 		return // see epochHistory
 	}
 	c.state.BadEpochs = true
-	c.out(about(EpochFile, Error, path, err.Error(), "A broker cannot open the partition"))
+	c.out(about(EpochFile, Error, path, err.Error(), "Samsa makes it anew from the log; Apache Kafka cannot open the partition"))
 }
 
 func parseEpochs(rows [][]string) ([]epoch.Entry, error) {
@@ -184,7 +184,7 @@ func (c *checker) quorumState() {
 	}
 	if err != nil {
 		c.state.BadQuorum = true
-		c.out(about(QuorumState, Error, path, err.Error(), "The node cannot start: it no longer knows whom it voted for"))
+		c.out(about(QuorumState, Error, path, err.Error(), "Apache Kafka cannot start: it no longer knows whom it voted for. Samsa writes a file that was cut anew"))
 	}
 }
 

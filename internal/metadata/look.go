@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
@@ -77,13 +78,16 @@ type reading struct {
 	end   record.Offset
 	epoch record.LeaderEpoch
 	cut   *Cut
+	// damaged are the snapshots that are passed over; stateDamaged: so is quorum-state.
+	damaged      []*damagedFile
+	stateDamaged bool
 }
 
 func newReading(fsys vfs.FS, dir, clusterID string) *reading {
 	return &reading{fs: fsys, dir: dir, logDir: logDirOf(dir), image: emptyImage(clusterID), epoch: record.NoLeaderEpoch}
 }
 
-func (r *reading) all() error {
+func (r *reading) once() error {
 	for _, step := range []func() error{r.readBootstrap, r.readState, r.readLog} {
 		if err := step(); err != nil {
 			return err
@@ -122,6 +126,9 @@ func (r *reading) snapshotPath(id snapshotID) string {
 // has them since 4.4, bootstrap.checkpoint before.
 func (r *reading) readBootstrap() error {
 	for _, path := range []string{filepath.Join(r.dir, bootstrapFile), r.snapshotPath(bootstrapID)} {
+		if r.isDamaged(path) {
+			continue
+		}
 		var records []stored.Message
 		err := readSnapshot(r.fs, path, func(c controlRecord) error {
 			r.quorum.control(c, false)
@@ -131,7 +138,7 @@ func (r *reading) readBootstrap() error {
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
+			return damagedSnapshot(path, 0, err)
 		}
 		if len(records) > 0 {
 			r.bootstrap = records
@@ -142,7 +149,8 @@ func (r *reading) readBootstrap() error {
 
 // readState reads the newest snapshot and quorum-state.
 func (r *reading) readState() (err error) {
-	if r.state, err = readQuorumState(r.fs, filepath.Join(r.logDir, quorumStateFile)); err != nil {
+	r.state, err = readQuorumState(r.fs, filepath.Join(r.logDir, quorumStateFile))
+	if r.stateDamaged = errors.Is(err, errNoJSON); err != nil && !r.stateDamaged {
 		return err
 	}
 	ids, leftovers, err := listSnapshots(r.fs, r.logDir)
@@ -150,6 +158,7 @@ func (r *reading) readState() (err error) {
 		return err
 	}
 	r.leftovers = leftovers
+	ids = slices.DeleteFunc(ids, func(id snapshotID) bool { return r.isDamaged(r.snapshotPath(id)) })
 	r.replay.fold = newFold(r.image)
 	if len(ids) == 0 {
 		return nil
@@ -167,7 +176,7 @@ func (r *reading) readState() (err error) {
 		return nil
 	})
 	if err != nil {
-		return err
+		return damagedSnapshot(r.snapshotPath(newest), newest.EndOffset, err)
 	}
 	r.replay.fold.dropLeftovers()
 	r.replay.control(newest.EndOffset-1, newest.Epoch)

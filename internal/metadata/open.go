@@ -34,7 +34,7 @@ type loading struct {
 
 func (l *loading) run() error {
 	for _, step := range []func() error{
-		l.all, l.accept, l.openLog, l.removeLeftovers, l.lead,
+		l.all, l.accept, l.openLog, l.removeLeftovers, l.lead, l.removeDamaged,
 	} {
 		if err := step(); err != nil {
 			return err

@@ -138,7 +138,7 @@ func TestR23RefusedDirectories(t *testing.T) {
 		"another directory": {control(controlRecord{record.ControlKRaftVoters, &stored.VotersRecord{
 			Voters: []stored.VotersRecordVoter{{VoterID: 1, VoterDirectoryID: record.UUID{5}}}}}), ErrNotSoleVoter, "directory"},
 		"quorum-state": {func(t *testing.T, n *node, s *Store) {
-			writeFile(t, n.fs, s.dir+"/quorum-state", []byte("?"))
+			writeFile(t, n.fs, s.dir+"/quorum-state", []byte("{}"))
 		}, nil, "quorum-state"},
 	} {
 		t.Run(name, func(t *testing.T) {

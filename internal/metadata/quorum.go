@@ -180,8 +180,14 @@ func readQuorumState(fsys vfs.FS, path string) (*quorumState, error) {
 	return s, nil
 }
 
+// errNoJSON: quorum-state is cut or overwritten. A sole voter can do without, as it does when the file is missing.
+var errNoJSON = errors.New("it is no JSON")
+
 func parseQuorumState(text []byte) (*quorumState, error) {
 	line, _, _ := strings.Cut(string(text), "\n")
+	if !json.Valid([]byte(line)) {
+		return nil, errNoJSON
+	}
 	var j quorumStateJSON
 	if err := json.Unmarshal([]byte(line), &j); err != nil {
 		return nil, err

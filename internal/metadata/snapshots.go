@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"errors"
 	"fmt"
 	"path/filepath"
 	"sync"
@@ -128,6 +129,9 @@ func (n *snapshotter) expired(id snapshotID, total int64) (bool, error) {
 		return false, nil
 	}
 	ms, err := snapshotTime(n.store.o.FS, n.store.snapshotPath(id))
+	if errors.Is(err, ErrInvalidSnapshot) {
+		return true, nil // of no use, and it would keep all later ones
+	}
 	return n.store.o.Now().Sub(time.UnixMilli(ms)) > p.Retention, err
 }
 

@@ -215,11 +215,13 @@ func TestSnapshotRetentionByTime(t *testing.T) {
 	}
 }
 
-// META-6: whatever is wrong with the newest snapshot, it is named, and nothing is written.
+// META-6: whatever is wrong with the newest snapshot, it is named if the log does not reach as far, and done without
+// if it does.
 func TestDamagedSnapshot(t *testing.T) {
 	n := newNode(t, vfs.NewMem())
 	n.tweak = func(o *Options) { o.Snapshots = SnapshotPolicy{MaxNewBytes: 1} }
 	s := n.open()
+	before := s.log.SizeInBytes()
 	mustAppend(t, s, topicRecords("a", 1, 1)...)
 	name := filepath.Join(s.dir, snapshotID{s.Image().Offset + 1, 1}.String()+".checkpoint")
 	if err := s.Close(); err != nil {
@@ -245,8 +247,19 @@ func TestDamagedSnapshot(t *testing.T) {
 		"nothing but zeros": make([]byte, len(good)),
 	} {
 		writeFile(t, n.fs, name, bad)
+		segment := filepath.Join(s.dir, "00000000000000000000.log")
+		log := readFile(t, n.fs, segment)
+		writeFile(t, n.fs, segment, log[:before])
 		if _, err := Open(n.options()); !errors.Is(err, ErrInvalidSnapshot) || !strings.Contains(err.Error(), filepath.Base(name)) {
 			t.Errorf("%s: %v", what, err)
+		}
+		writeFile(t, n.fs, segment, log)
+		again := n.open()
+		if err := again.Close(); err != nil || again.Image().Topics.ByName("a") == nil {
+			t.Errorf("%s: the topic is lost: %v", what, err)
+		}
+		if _, err := n.fs.Stat(name); err == nil {
+			t.Errorf("%s: the snapshot is still there", what)
 		}
 	}
 	writeFile(t, n.fs, name, good)

@@ -46,6 +46,7 @@ func WriteFrame(fsys vfs.FS, path string, lines []string) error {
 	return WriteAtomic(fsys, path, data)
 }
 
+// parseFrame returns the entries in front of an error too.
 func parseFrame(text string, width int) ([][]string, error) {
 	next, stop := iter.Pull2(lines(text))
 	defer stop()
@@ -72,12 +73,12 @@ func parseFrame(text string, width int) ([][]string, error) {
 		}
 		fields := splitBlanks(line)
 		if len(fields) != width {
-			return nil, fmt.Errorf("%w: line %d: %d fields, should be %d", ErrFormat, number, len(fields), width)
+			return entries, fmt.Errorf("%w: line %d: %d fields, should be %d", ErrFormat, number, len(fields), width)
 		}
 		entries = append(entries, fields)
 	}
 	if int64(len(entries)) != count {
-		return nil, fmt.Errorf("%w: %d entries, line 2 says %d", ErrFormat, len(entries), count)
+		return entries, fmt.Errorf("%w: %d entries, line 2 says %d", ErrFormat, len(entries), count)
 	}
 	return entries, nil
 }

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"time"
@@ -60,6 +61,10 @@ func parseMeta(data []byte) (MetaProperties, error) {
 	}
 	if meta.Version == 1 && (meta.ClusterID == "" || meta.NodeID == NoNodeID) {
 		return meta, fmt.Errorf("%w: version 1 needs cluster.id and node.id", ErrFormat)
+	}
+	// A file that begins with a comment was written by a program, which ends its lines; any text passes for a cluster id.
+	if len(meta.ClusterID) < len(record.UUID{}.String()) && bytes.HasPrefix(data, []byte("#")) && bytes.HasSuffix(data, []byte("cluster.id="+meta.ClusterID)) {
+		return meta, fmt.Errorf("%w: it breaks off inside cluster.id; complete that line and end it with a newline", ErrFormat)
 	}
 	if text, ok := props["directory.id"]; ok {
 		if meta.DirectoryID, err = record.ParseUUID(text); err != nil {

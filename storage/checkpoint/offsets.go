@@ -26,6 +26,10 @@ func ReadOffsets(fsys vfs.FS, path string) (map[record.TopicPartition]record.Off
 	if err != nil {
 		return nil, err
 	}
+	return parseOffsets(path, entries)
+}
+
+func parseOffsets(path string, entries [][]string) (map[record.TopicPartition]record.Offset, error) {
 	offsets := make(map[record.TopicPartition]record.Offset, len(entries))
 	for i, e := range entries {
 		partition, err := strconv.ParseInt(e[1], 10, 32)

@@ -1,6 +1,7 @@
 package epoch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -33,12 +34,39 @@ type Cache struct {
 	path string
 	// saved is what the file holds; it shares memory with entries as long as that is the same.
 	saved []Entry
+	// damage is what is wrong with the file, until it is written again.
+	damage error
 }
 
 // Open reads the checkpoint at path. A missing one is created with 0 bytes, as in every new partition.
 func Open(fsys vfs.FS, path string) (*Cache, error) {
-	c := &Cache{fs: fsys, path: path}
 	entries, err := Read(fsys, path)
+	return newCache(fsys, path, entries, err)
+}
+
+// Salvage is Open for an owner who can find the history in the log again: of a malformed file the entries in front of the
+// damage are taken, Damage tells of it, and the next Save replaces the file.
+func Salvage(fsys vfs.FS, path string) (*Cache, error) {
+	lines, damage := checkpoint.SalvageFrame(fsys, path, 2)
+	entries, err := parse(path, lines)
+	if err = cmp.Or(damage, err); !errors.Is(err, checkpoint.ErrFormat) {
+		return newCache(fsys, path, entries, err)
+	}
+	c := &Cache{fs: fsys, path: path, saved: entries, damage: err}
+	c.entries.Store(&entries)
+	return c, nil
+}
+
+// Damage is what Salvage found wrong with the file; nil if nothing, or once it was replaced.
+func (c *Cache) Damage() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.damage
+}
+
+// newCache makes a cache of what reading the file gave.
+func newCache(fsys vfs.FS, path string, entries []Entry, err error) (*Cache, error) {
+	c := &Cache{fs: fsys, path: path}
 	if errors.Is(err, fs.ErrNotExist) {
 		if err = create(fsys, path); vfs.IsShortage(err) {
 			err = nil // its absence means the same
@@ -69,6 +97,10 @@ func Read(fsys vfs.FS, path string) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parse(path, lines)
+}
+
+func parse(path string, lines [][]string) ([]Entry, error) {
 	var list []Entry
 	for i, fields := range lines {
 		e, errEpoch := strconv.ParseInt(fields[0], 10, 32)
@@ -231,7 +263,7 @@ func (c *Cache) TruncateFromStart(off record.Offset) {
 func (c *Cache) Clear() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.saved) == 0 {
+	if len(c.saved) == 0 && c.damage == nil {
 		c.entries.Store(new([]Entry))
 		return nil
 	}
@@ -243,7 +275,7 @@ func (c *Cache) Clear() error {
 func (c *Cache) Save(end record.Offset) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if slices.Equal(below(c.Entries(), end), below(c.saved, end)) {
+	if c.damage == nil && slices.Equal(below(c.Entries(), end), below(c.saved, end)) {
 		return nil
 	}
 	return c.replaceLocked(c.Entries())
@@ -259,7 +291,7 @@ func (c *Cache) replaceLocked(list []Entry) error {
 		return err
 	}
 	c.entries.Store(&list)
-	c.saved = list
+	c.saved, c.damage = list, nil
 	return nil
 }
 

@@ -6,6 +6,13 @@ import (
 	"github.com/samsalog/samsa/record"
 )
 
+// The sizes of entries in bytes; the length of a sound file is a multiple.
+const (
+	OffsetEntrySize = offsetEntry
+	TimeEntrySize   = timeEntry
+	TxnEntrySize    = txnEntry
+)
+
 // scanBytes is the size of the pieces in which a whole index is read: a multiple of both entry sizes.
 const scanBytes = 49152
 

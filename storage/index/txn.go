@@ -47,6 +47,9 @@ type Txn struct {
 	// is replaced as a whole, before count when it grows and after the file when it shrinks.
 	unsaved atomic.Pointer[unsavedTxns]
 
+	// replacing keeps Collect from reading entries while Replace moves them; before mu.
+	replacing sync.RWMutex
+
 	mu    sync.Mutex
 	path  string
 	last  record.Offset // last offset of the previous Append since opening, -1 none
@@ -246,6 +249,8 @@ func (x *Txn) scanUntil(from, n int, visit func(i int, a AbortedTxn) bool) (more
 // Collect returns the transactions that overlap the offsets from … to-1, in marker order. complete means that no
 // later segment can hold another one.
 func (x *Txn) Collect(from, to record.Offset) (list []AbortedTxn, complete bool, err error) {
+	x.replacing.RLock()
+	defer x.replacing.RUnlock()
 	n, err := x.load()
 	if err != nil {
 		return nil, false, err
@@ -303,7 +308,7 @@ func (x *Txn) All() ([]AbortedTxn, error) {
 	return list, err
 }
 
-// Sanity checks that every entry can be read and none ends below the segment's base.
+// Sanity checks that every entry can be read, and ends neither below the segment's base nor at offset 0, as zeros do.
 func (x *Txn) Sanity() error {
 	n, err := x.load()
 	if err != nil {
@@ -314,6 +319,8 @@ func (x *Txn) Sanity() error {
 		if a.LastOffset < x.base {
 			bad = &record.CorruptError{File: x.Path(), Position: int64(i) * txnEntry, Offset: a.LastOffset,
 				Reason: fmt.Sprintf("transaction ends below the segment's base %d", x.base)}
+		} else if a.LastOffset == 0 {
+			bad = &record.CorruptError{File: x.Path(), Position: int64(i) * txnEntry, Offset: record.NoOffset, Reason: "zeros in place of an entry"}
 		}
 		return bad == nil
 	})

@@ -34,8 +34,8 @@ type savedCheckpoint struct {
 	known   bool // the file holds exactly content
 }
 
-// readCheckpoints reads the checkpoints of a directory and creates those that are missing with 0 bytes. A malformed
-// one counts as empty, which only makes recovery read more; Kafka takes the directory offline as well.
+// readCheckpoints reads the checkpoints of a directory and creates those that are missing with 0 bytes. Of a
+// malformed one the entries in front of the damage count; Kafka takes the directory offline.
 func (m *Manager) readCheckpoints(d *dir) error {
 	d.saving.Lock()
 	defer d.saving.Unlock()
@@ -49,7 +49,7 @@ func (m *Manager) readCheckpoints(d *dir) error {
 
 func (m *Manager) readCheckpoint(d *dir, name string, into *savedCheckpoint) error {
 	path := d.file(name)
-	content, err := checkpoint.ReadOffsets(m.o.FS, path)
+	content, err := checkpoint.SalvageOffsets(m.o.FS, path)
 	switch {
 	case err == nil:
 		*into = savedCheckpoint{content: content, known: true}
@@ -60,7 +60,17 @@ func (m *Manager) readCheckpoint(d *dir, name string, into *savedCheckpoint) err
 		}
 		into.known = err == nil
 	case errors.Is(err, checkpoint.ErrFormat):
-		m.report(Event{Kind: CheckpointUnreadable, Dir: d.path, Path: path, Err: err})
+		m.report(Event{Kind: CheckpointUnreadable, Dir: d.path, Path: path, Count: len(content), Err: err})
+		into.content = content
+		if name == checkpoint.RecoveryPointFile {
+			d.recoveryPointsLost = true
+			return nil // it stays as it is for a start that follows a crash of this one
+		}
+		err := checkpoint.WriteOffsets(m.o.FS, path, content)
+		if err != nil && !isShortage(err) {
+			return err
+		}
+		into.known = err == nil
 	default:
 		return err
 	}

@@ -65,6 +65,9 @@ type dir struct {
 	files  [checkpointKinds]savedCheckpoint
 	// cleaned is the cleaner checkpoint: up to where each compacted log is clean.
 	cleaned savedCheckpoint
+
+	// recoveryPointsLost: their checkpoint was damaged; set before any log is loaded.
+	recoveryPointsLost bool
 }
 
 // entry is an open log.

@@ -2,10 +2,12 @@ package logdir
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
+	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/cleaner"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -33,7 +35,7 @@ const (
 	Moved
 	// RemovalResumed: a directory that was being deleted will be removed.
 	RemovalResumed
-	// CheckpointUnreadable: a checkpoint is malformed and counts as empty: logs are checked from their begin.
+	// CheckpointUnreadable: a checkpoint is malformed; Count entries in front of the damage were taken.
 	CheckpointUnreadable
 	// PartitionFailed: a partition could not be loaded; its directory was left as it is.
 	PartitionFailed
@@ -107,7 +109,7 @@ func (e Event) String() string {
 	case RemovalResumed:
 		fmt.Fprintf(&s, "%s: was being deleted and will be removed", e.Path)
 	case CheckpointUnreadable:
-		fmt.Fprintf(&s, "%s counts as empty, logs are checked from their begin", e.Path)
+		fmt.Fprintf(&s, "%s is damaged and is written anew; entries left: %d. Where one is lost, %s", e.Path, e.Count, withoutEntry(e.Path))
 	case PartitionFailed:
 		fmt.Fprintf(&s, "%v could not be loaded and is offline; %s was left as it is", e.TopicPartition, e.Path)
 	case DirFailed:
@@ -143,4 +145,17 @@ func (e Event) String() string {
 		fmt.Fprintf(&s, ": %v", e.Err)
 	}
 	return s.String()
+}
+
+// withoutEntry says what it means for a partition that the checkpoint at path no longer tells of it.
+func withoutEntry(path string) string {
+	switch filepath.Base(path) {
+	case checkpoint.LogStartFile:
+		return "the log starts with its oldest segment: records that were deleted by request and are still on disk can be read again"
+	case checkpoint.HighWatermarkFile:
+		return "the leader finds the high watermark again"
+	case checkpoint.CleanerOffsetsFile:
+		return "compaction goes over the whole log once more"
+	}
+	return "a log that was not closed in order is checked from its begin"
 }

@@ -201,12 +201,20 @@ func (m *Manager) loadOne(d *dir, j job, want Want) {
 
 func (m *Manager) tryLoad(d *dir, j job, want Want) error {
 	path := d.file(j.name)
-	id, err := checkpoint.ReadPartitionMetadata(m.o.FS, filepath.Join(path, checkpoint.PartitionMetadataFile))
-	if errors.Is(err, fs.ErrNotExist) {
+	file := filepath.Join(path, checkpoint.PartitionMetadataFile)
+	id, err := checkpoint.ReadPartitionMetadata(m.o.FS, file)
+	stored, missing := err == nil, errors.Is(err, fs.ErrNotExist)
+	if missing {
 		if foreign, err := m.isForeign(path); err != nil || foreign {
 			return m.leaveAlone(d, j, err)
 		}
-	} else if err != nil {
+	}
+	if missing || errors.Is(err, checkpoint.ErrFormat) {
+		if named := m.o.TopicID(j.tp); checkpoint.CouldName(m.o.FS, file, named) {
+			id, err = named, nil
+		}
+	}
+	if err != nil && !missing {
 		return err
 	}
 	config, ok := want(j.tp, id)
@@ -215,7 +223,7 @@ func (m *Manager) tryLoad(d *dir, j job, want Want) error {
 	}
 	e := &entry{dir: d}
 	o := m.logOptions(e, j.tp, id, config, path, true)
-	o.TopicIDStored = !id.IsZero()
+	o.TopicIDStored = stored
 	e.log, err = storage.Open(o)
 	if err != nil {
 		return err
@@ -302,7 +310,7 @@ func (m *Manager) logOptions(e *entry, tp record.TopicPartition, id record.UUID,
 	if existed {
 		o.Recovered = func(bytes int) { m.recovered(d, tp, bytes) }
 		o.RecoveryPoint, o.LogStartOffset = d.saved(recoveryPoints, tp), d.saved(logStarts, tp)
-		o.Clean = d.clean
+		o.Clean, o.RecoveryPointLost = d.clean, d.recoveryPointsLost
 	} else {
 		o.New = true
 	}

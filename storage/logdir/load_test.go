@@ -264,14 +264,14 @@ func TestPartitionThatCannotBeLoaded(t *testing.T) {
 	}
 }
 
-// TestUnreadableCheckpoint counts as empty: everything is checked, nothing is lost, and the file is written anew.
+// TestUnreadableCheckpoint counts as far as its lines are whole: nothing is lost, and the file is written anew.
 func TestUnreadableCheckpoint(t *testing.T) {
 	r := format(t, vfs.NewMem(), 1)
 	m := r.open()
 	produce(t, r.create(m, tp("a", 0), record.UUID{}), 5, 1)
 	mustClose(t, m)
 	for _, name := range checkpointFiles {
-		put(t, r.fs, "/data0/"+name, "0\n7\na 0 5\n")
+		put(t, r.fs, "/data0/"+name, "0\n7\na 0 5")
 	}
 	m = r.open()
 	if l := m.Log(tp("a", 0)); l == nil || l.LogEndOffset() != 5 || l.HighWatermark() != 0 {

@@ -57,6 +57,9 @@ type Options struct {
 	OnMoved func(tp record.TopicPartition)
 	// BrokerEpoch is asked for the epoch that goes into the clean-shutdown marker; nil: -1.
 	BrokerEpoch func() int64
+	// TopicID tells the id of the topic that has this partition here, zero if none has. Load asks it, from several goroutines,
+	// for a directory whose partition.metadata is missing or damaged. nil: none is known.
+	TopicID func(tp record.TopicPartition) record.UUID
 	// Cordoned tells which directories get no new partitions; nil: none.
 	Cordoned func(dir string) bool
 	// Observe hears what a person should know; may be nil. It must not call back.
@@ -107,6 +110,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.BrokerEpoch == nil {
 		o.BrokerEpoch = func() int64 { return checkpoint.UnknownBrokerEpoch }
+	}
+	if o.TopicID == nil {
+		o.TopicID = func(record.TopicPartition) record.UUID { return record.UUID{} }
 	}
 	if o.Cordoned == nil {
 		o.Cordoned = func(string) bool { return false }

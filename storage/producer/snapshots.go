@@ -57,6 +57,25 @@ func OpenSnapshots(fsys vfs.FS, dir string, entries []fs.DirEntry) *Snapshots {
 	return s
 }
 
+// CutSnapshots returns the offsets of the snapshot files among entries whose length no snapshot has. The last one is not
+// looked at: whoever loads a log reads it.
+func CutSnapshots(entries []fs.DirEntry) []record.Offset {
+	var cut []record.Offset
+	last := true
+	for _, e := range slices.Backward(entries) {
+		o, ok := parseSnapshotName(e.Name())
+		if !ok || last {
+			last = last && !ok
+			continue
+		}
+		if info, err := e.Info(); err == nil && info.Size()%snapshotEntrySize != snapshotHeaderSize {
+			cut = append(cut, o)
+		}
+	}
+	slices.Sort(cut)
+	return cut
+}
+
 // Offsets lists the snapshots that are there, rising.
 func (s *Snapshots) Offsets() []record.Offset {
 	s.mu.Lock()

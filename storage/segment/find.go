@@ -22,6 +22,9 @@ var errIndex = errors.New("index contradicts the log")
 
 // Find returns the first batch in the first end bytes whose last offset is ≥ target; false if there is none.
 func (s *Segment) Find(target record.Offset, end int64) (Location, bool, error) {
+	if err := s.firstLook(); err != nil {
+		return Location{}, false, err
+	}
 	loc, ok, err := s.find(target, end)
 	if err == nil || !wrongIndex(err) {
 		return loc, ok, err
@@ -184,6 +187,9 @@ func (s *Segment) NextOffset() (next record.Offset, end int64, err error) {
 
 // Back returns the position of the index entry that is n entries before offset o, 0 when there are fewer.
 func (s *Segment) Back(o record.Offset, n int) (int64, error) {
+	if err := s.firstLook(); err != nil {
+		return 0, err
+	}
 	pos := index.Position(0)
 	for ; n > 0; n-- {
 		var err error
@@ -196,9 +202,11 @@ func (s *Segment) Back(o record.Offset, n int) (int64, error) {
 
 // Trusted returns where recovery may begin in a segment that contains recovery point rp: the position of the first batch that
 // reaches up to rp, and the smallest offset that can stand there. ok is false when the indexes, which lead there, look
-// like those of a crash: zero padding of Kafka's, or of a file system after power loss.
+// like those of a crash: zero padding of Kafka's, or of a file system after power loss; or when they end early.
 func (s *Segment) Trusted(rp record.Offset) (pos int64, next record.Offset, ok bool) {
-	if s.offsets.Load().TailSanity() != nil || s.times.Load().TailSanity() != nil {
+	s.looked.Store(true) // recovery follows, and sees to the entries from rp on
+	newest, _, err := s.times.Load().Last()
+	if err != nil || s.checkOffsets(rp) != nil {
 		return 0, 0, false
 	}
 	off, at, err := s.lookup(rp - 1)
@@ -214,6 +222,9 @@ func (s *Segment) Trusted(rp record.Offset) (pos int64, next record.Offset, ok b
 	for sc.Next() {
 		h := sc.Header()
 		if s.checkEntry(sc, int64(at), off) != nil {
+			return 0, 0, false
+		}
+		if at > 0 && sc.Position() == int64(at) && h.MaxTimestamp > newest { // both indexes get their entries together
 			return 0, 0, false
 		}
 		if h.LastOffset() >= rp {

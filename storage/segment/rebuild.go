@@ -21,7 +21,7 @@ func (s *Segment) repair(cause error) error {
 	}
 	done, path, err := s.rebuild()
 	s.remake.Unlock()
-	if done && s.o.Rebuilt != nil {
+	if done && s.o.Rebuilt != nil && !errors.Is(cause, errSparse) {
 		s.o.Rebuilt(path, cause)
 	}
 	return err
@@ -75,6 +75,8 @@ func (s *Segment) swapIn(offsets *index.Offset, times *index.Time, ts int64, off
 	}
 	s.swapIndexes(offsets, times)
 	s.setLargest(ts, off)
+	s.looked.Store(true)
+	s.sampled.Store(false)
 	return true, s.path(LogSuffix), nil
 }
 
@@ -119,6 +121,11 @@ func (s *Segment) TxnIndexSanity() error { return s.txns.Sanity() }
 
 // ResetTxnIndex empties the transaction index, to be filled again by AppendAborted.
 func (s *Segment) ResetTxnIndex() error { return s.txns.Reset() }
+
+// ReplaceAborted puts list in the place of the indexed transactions that end below an offset. Readers go on.
+func (s *Segment) ReplaceAborted(list []index.AbortedTxn, below record.Offset) error {
+	return s.txns.Replace(list, below)
+}
 
 // TxnIndexPath is where the transaction index is, or would be.
 func (s *Segment) TxnIndexPath() string { return s.path(TxnIndexSuffix) }

@@ -84,6 +84,7 @@ func (s *Segment) rewindIndexes(from int64, offset record.Offset) error {
 	s.heal.Lock()
 	defer s.heal.Unlock()
 	s.active.Store(true)
+	s.looked.Store(true)
 	s.unchanged.Store(false)
 	s.sinceIndex = 0
 	if from == 0 {

@@ -72,6 +72,9 @@ type Segment struct {
 	active atomic.Bool
 	// unchanged: nothing was written since Activate took over the files as an orderly end had left them.
 	unchanged atomic.Bool
+	// looked: the offset index was made here, or its end was checked. sampled: the largest timestamp was held against only
+	// some of the batches behind it.
+	looked, sampled atomic.Bool
 
 	// Only the writer uses these.
 	sinceIndex int64 // bytes since the last index entry
@@ -143,6 +146,7 @@ func Open(o Options, size int64) (*Segment, error) {
 func newSegment(o Options, active bool) *Segment {
 	s := &Segment{o: o, createdMs: o.NowMs, firstTimestamp: record.NoTimestamp}
 	s.active.Store(active)
+	s.looked.Store(active)
 	s.upper.Store(math.MaxInt64)
 	s.txns, _ = index.OpenTxn(o.Handles, s.path(TxnIndexSuffix), o.Base) // cannot fail: nothing is opened
 	return s

@@ -22,6 +22,9 @@ func (s *Segment) MaxTimestamp() (int64, record.Offset, error) {
 	if ts, off, ok := s.knownLargest(); ok {
 		return ts, off, nil
 	}
+	if err := s.firstLook(); err != nil {
+		return record.NoTimestamp, s.o.Base, err
+	}
 	err := s.loadLargest()
 	if err != nil && wrongIndex(err) {
 		err = s.repair(err)
@@ -65,6 +68,10 @@ func (s *Segment) loadLargest() error {
 		return fmt.Errorf("%w: no batch at offset %d of the last time index entry", errIndex, off)
 	case loc.Header.MaxTimestamp != ts:
 		return fmt.Errorf("%w: the last time index entry says timestamp %d at offset %d, the log %d", errIndex, ts, off, loc.Header.MaxTimestamp)
+	default:
+		if err := s.checkLargest(ts, loc.Position+int64(loc.Header.SizeInBytes)); err != nil {
+			return err
+		}
 	}
 	s.setLargest(ts, off)
 	return nil
