@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/config"
-	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -101,12 +100,7 @@ func (s *starting) observeDirs(e logdir.Event) {
 	case logdir.DirFull, logdir.NoDescriptors, logdir.PartitionFailed, logdir.TaskFailed, logdir.CheckpointUnreadable:
 		s.log.Warn(e.String())
 	case logdir.LogEvent:
-		switch e.Log.Kind {
-		case storage.DamageKept, storage.SegmentsDropped, storage.RetentionHeld, storage.EpochsRebuilt, storage.TopicIDRestored:
-			s.log.Warn(e.String())
-		default:
-			s.log.Info(e.String())
-		}
+		s.observeLog(*e.Log)
 	default:
 		s.log.Info(e.String())
 	}

@@ -182,6 +182,16 @@ func (s *starting) observeMetadata(e storage.Event) {
 		s.log.Debug(e.String())
 		return
 	}
+	s.observeLog(e)
+}
+
+// observeLog turns what happens to a log into a line; a warning if somebody should look into it.
+func (s *starting) observeLog(e storage.Event) {
+	worrying := []storage.EventKind{storage.DamageKept, storage.SegmentsDropped, storage.RetentionHeld, storage.EpochsRebuilt, storage.TopicIDRestored}
+	if slices.Contains(worrying, e.Kind) || e.Unit != 0 {
+		s.log.Warn(e.String())
+		return
+	}
 	s.log.Info(e.String())
 }
 

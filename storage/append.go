@@ -41,6 +41,9 @@ func (l *Log) Append(batch []byte, o AppendOptions) (AppendInfo, error) {
 		return l.nothing(), err
 	}
 	info, err := l.locked(&a)
+	if err == nil && !info.Duplicate {
+		l.noteUnit(&a)
+	}
 	// A duplicate too: the first attempt may have been refused because its fsync had to wait.
 	if err == nil && int64(info.LastOffset+1-l.SyncedOffset()) >= a.config.FlushMessages {
 		if err = l.commit(info.LastOffset + 1); errors.Is(err, errUnsaved) {

@@ -35,11 +35,15 @@ const (
 	EpochsRebuilt
 	// TopicIDRestored: partition.metadata was missing or damaged and was written with Options.TopicID.
 	TopicIDRestored
+	// SegmentsDeleted: retention deleted the offsets From … To-1 by Rule; for ByTime, Until is their largest timestamp.
+	SegmentsDeleted
+	// TimestampUnit: an append had the timestamp Until, which looks like one in Unit. It is told once while a log is open.
+	TimestampUnit
 )
 
 var eventNames = [...]string{
 	"recovering", "leftover removed", "snapshot discarded", "index rebuilt", "tail cut", "segment dropped", "damage kept",
-	"refused", "retention held", "epochs rebuilt", "topic id restored",
+	"refused", "retention held", "epochs rebuilt", "topic id restored", "segments deleted", "timestamp unit",
 }
 
 // String returns a short name.
@@ -59,15 +63,19 @@ type Event struct {
 	// Position and Bytes are a range of File; From and To are a range of offsets, To exclusive. -1 where unknown.
 	Position, Bytes int64
 	From, To        record.Offset
-	// Until is the timestamp of RetentionHeld.
+	// Until is the timestamp that retention goes by. Unit is not 0 if that looks like seconds, micro- or nanoseconds.
 	Until time.Time
+	Unit  time.Duration
+	// Rule is the rule of retention that applies, Limit its value.
+	Rule  RetentionRule
+	Limit int64
 	// Err is the cause, if any.
 	Err error
 }
 
 // String is a sentence for a log line: what happened, to which file, what was done about it.
 func (e Event) String() string {
-	s := fmt.Sprintf("%v: %s", e.TopicPartition, e.what())
+	s := fmt.Sprintf("%v: %s", e.TopicPartition, e.what()+e.unitAdvice())
 	if e.Err != nil {
 		s += ": " + e.Err.Error()
 	}
@@ -96,6 +104,10 @@ func (e Event) what() string {
 	case DamageKept:
 		return fmt.Sprintf("offsets %d to %d cannot be read: %d damaged bytes at byte %d of %s were left as they are",
 			e.From, e.To, e.Bytes, e.Position, e.File)
+	case SegmentsDeleted:
+		return e.deleted()
+	case TimestampUnit:
+		return e.misdated()
 	case Refused:
 		return "not written"
 	case RetentionHeld:

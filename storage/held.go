@@ -47,7 +47,9 @@ func (l *Log) noteHeld() error {
 	}
 	before := l.held.Swap(&HeldSegment{BaseOffset: s.Base(), Path: s.Path(), Timestamp: ts})
 	if before == nil || before.BaseOffset != s.Base() {
-		l.event(heldEvent(s, list[1].Base(), ts))
+		e := heldEvent(s, list[1].Base(), ts)
+		e.Unit = wrongUnit(ts, l.nowMs())
+		l.event(e)
 	}
 	return nil
 }

@@ -38,6 +38,7 @@ type Log struct {
 	snapshots *producer.Snapshots
 	cuts      cuts // what truncation tells compaction
 	held      atomic.Pointer[HeldSegment]
+	unitTold  atomic.Bool // of timestamps that are no milliseconds
 	unchecked unchecked
 
 	// failure is the first failed write or fsync (LOG-4).

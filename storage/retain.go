@@ -99,10 +99,11 @@ func (l *Log) deleteOld(limit record.Offset) (int, record.Offset, error) {
 	if err := l.usableLocked(); err != nil {
 		return 0, 0, err
 	}
-	n, err := l.expiredLocked()
+	reasons, err := l.expiredLocked()
 	if err != nil {
 		return 0, 0, storageError(err)
 	}
+	n := len(reasons)
 	if limit <= l.LogEndOffset() {
 		n = min(n, max(0, floor(l.list(), limit)))
 	}
@@ -124,12 +125,13 @@ func (l *Log) deleteOld(limit record.Offset) (int, record.Offset, error) {
 	if err := l.dropLocked(list[:n], list[n:]); err != nil {
 		return 0, 0, err
 	}
+	l.noteDeleted(list, reasons[:n])
 	return n, start, nil
 }
 
-// expiredLocked counts the oldest segments that some rule lets go. A segment goes only if all of it is committed; an
-// empty last one stays.
-func (l *Log) expiredLocked() (int, error) {
+// expiredLocked says why each of the oldest segments goes, as far as some rule lets them. A segment goes only if all of it is
+// committed; an empty last one stays.
+func (l *Log) expiredLocked() (reasons []reason, err error) {
 	c, list := l.config.Load(), l.list()
 	hw, nowMs := l.HighWatermark(), l.nowMs()
 	excess := int64(-1)
@@ -142,28 +144,25 @@ func (l *Log) expiredLocked() (int, error) {
 			upper = list[i+1].Base()
 		}
 		if hw < upper || i+1 == len(list) && s.Size() == 0 {
-			return i, nil
+			return reasons, nil
 		}
 		switch {
 		case i+1 < len(list) && upper <= l.LogStartOffset():
+			reasons = append(reasons, reason{rule: ByLogStart, limit: int64(l.LogStartOffset())})
 		case excess >= s.Size():
+			reasons = append(reasons, reason{rule: BySize, limit: c.RetentionBytes})
+		case !c.CleanupDelete || c.RetentionMs < 0:
+			return reasons, nil
 		default:
-			old, err := expired(c, s, nowMs)
-			if !old || err != nil {
-				return i, err
+			ts, err := s.LargestTimestamp()
+			if err != nil || nowMs-ts <= c.RetentionMs {
+				return reasons, err
 			}
+			reasons = append(reasons, reason{rule: ByTime, limit: c.RetentionMs, timestamp: ts})
 		}
 		excess -= s.Size()
 	}
-	return len(list), nil
-}
-
-func expired(c *Config, s *segment.Segment, nowMs int64) (bool, error) {
-	if !c.CleanupDelete || c.RetentionMs < 0 {
-		return false, nil
-	}
-	ts, err := s.LargestTimestamp()
-	return nowMs-ts > c.RetentionMs, err
+	return reasons, nil
 }
 
 // dropLocked takes segments out of the log: readers stop seeing them, then the files are renamed, and unlinked later.

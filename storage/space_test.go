@@ -261,7 +261,7 @@ func (s *tale) finish(n int) {
 	defer l.Abandon()
 	s.check(l, fmt.Sprintf("closed after full at %d", n))
 	for _, e := range s.events {
-		if e.Kind >= TailCut && e.Kind != Refused {
+		if e.Kind >= TailCut && e.Kind != Refused && e.Kind != SegmentsDeleted {
 			s.t.Fatalf("full at %d: %v", n, e)
 		}
 	}
