@@ -18,8 +18,11 @@ import (
 )
 
 // Visibility says which offsets consumers can see, and what holds them back.
-func (p *Partition) Visibility() string {
-	var l lines
+func (p *Partition) Visibility() string { return p.VisibilityAnswer().Text }
+
+// VisibilityAnswer is Visibility in both forms.
+func (p *Partition) VisibilityAnswer() Answer {
+	l := lines{facts: p.facts()}
 	hw, known := p.HighWatermark, "of the checkpoint, which lags some seconds behind a running broker"
 	if hw < 0 {
 		hw, known = p.LogEnd, "not in a checkpoint; the log's end counts"
@@ -42,12 +45,16 @@ func (p *Partition) Visibility() string {
 	} else {
 		l.add("  no open transaction holds consumers back")
 	}
-	return l.String()
+	l.set(facts{"lastStable": stable, "heldBy": holder})
+	return l.answer()
 }
 
 // Compaction says which part of the log is clean, and why the rest is or is not compacted (C-11).
-func (p *Partition) Compaction(s Settings) string {
-	var l lines
+func (p *Partition) Compaction(s Settings) string { return p.CompactionAnswer(s).Text }
+
+// CompactionAnswer is Compaction in both forms.
+func (p *Partition) CompactionAnswer(s Settings) Answer {
+	l := lines{facts: p.facts()}
 	first := max(p.Cleaned, p.LogStart)
 	note := ""
 	if p.Cleaned < 0 {
@@ -84,21 +91,34 @@ func (p *Partition) Compaction(s Settings) string {
 	}
 	l.add("%s: %s in %s", p.Name, size(p.Bytes), count(len(p.Segments), "segment"))
 	l.add("  clean       up to offset %d, %s%s", first, size(clean), note)
-	l.add("  dirty       offsets %d to %d, %s", first, limit-1, size(dirty))
-	l.add("  uncleanable from offset %d on, %s: %s", limit, size(p.Bytes-clean-dirty), why)
-	switch ratio := float64(dirty) / float64(max(1, clean+dirty)); {
-	case !s.Compact:
-		l.add("  cleanup.policy does not include compact: nothing is compacted")
-	case dirty == 0:
-		l.add("  nothing to do: no sealed segment is dirty")
-	case p.overdue(first, limit, s):
-		l.add("  due: the dirty part has waited for longer than max.compaction.lag.ms=%s. If it stays so, look for \"uncleanable\" in the broker's log", ms(s.MaxCompactionLag))
-	case ratio > s.MinDirtyRatio:
-		l.add("  due: the dirty part is %.0f %%, above min.cleanable.dirty.ratio=%g. If it stays so, look for \"uncleanable\" in the broker's log", 100*ratio, s.MinDirtyRatio)
-	default:
-		l.add("  waits: the dirty part is %.0f %%, not above min.cleanable.dirty.ratio=%g", 100*ratio, s.MinDirtyRatio)
+	if first < limit {
+		l.add("  dirty       offsets %d to %d, %s", first, limit-1, size(dirty))
+	} else {
+		l.add("  dirty       nothing")
 	}
-	return l.String()
+	l.add("  uncleanable from offset %d on, %s: %s", limit, size(p.Bytes-clean-dirty), why)
+	ratio := float64(dirty) / float64(max(1, clean+dirty))
+	due, verdict := p.due(first, limit, ratio, s)
+	l.add("  %s", verdict)
+	l.set(facts{"firstDirty": first, "firstUncleanable": limit, "cleanBytes": clean, "dirtyBytes": dirty, "uncleanableBytes": p.Bytes - clean - dirty,
+		"whyUncleanable": why, "dirtyRatio": ratio, "due": due, "why": verdict, "settings": s.facts()})
+	return l.answer()
+}
+
+// due says whether the cleaner takes on the dirty offsets first … limit-1, and why.
+func (p *Partition) due(first, limit int64, ratio float64, s Settings) (bool, string) {
+	switch {
+	case !s.Compact:
+		return false, "cleanup.policy does not include compact: nothing is compacted"
+	case ratio == 0:
+		return false, "nothing to do: no sealed segment is dirty"
+	case p.overdue(first, limit, s):
+		return true, fmt.Sprintf("due: the dirty part has waited for longer than max.compaction.lag.ms=%s. If it stays so, look for \"uncleanable\" in the broker's log", ms(s.MaxCompactionLag))
+	case ratio > s.MinDirtyRatio:
+		return true, fmt.Sprintf("due: the dirty part is %.0f %%, above min.cleanable.dirty.ratio=%g. If it stays so, look for \"uncleanable\" in the broker's log", 100*ratio, s.MinDirtyRatio)
+	default:
+		return false, fmt.Sprintf("waits: the dirty part is %.0f %%, not above min.cleanable.dirty.ratio=%g", 100*ratio, s.MinDirtyRatio)
+	}
 }
 
 // rolls says when the active segment is rolled: by its size, or by the time since its first record when the next one comes.
@@ -122,25 +142,32 @@ func (p *Partition) overdue(first, limit int64, s Settings) bool {
 
 // Offset says how a read at an offset is served.
 func (p *Partition) Offset(target int64) (string, error) {
-	var l lines
+	a, err := p.OffsetAnswer(target)
+	return a.Text, err
+}
+
+// OffsetAnswer is Offset in both forms.
+func (p *Partition) OffsetAnswer(target int64) (Answer, error) {
+	l := lines{facts: facts{"partition": p.Name, "offset": target, "indexEntry": nil, "record": nil, "transaction": nil}}
 	i := slices.IndexFunc(p.Segments, func(s Segment) bool { return target < s.End })
 	switch {
 	case target < p.LogStart:
-		return "", fmt.Errorf("offset %d lies below the log start, %d: a consumer gets OFFSET_OUT_OF_RANGE", target, p.LogStart)
+		return Answer{}, fmt.Errorf("offset %d lies below the log start, %d: a consumer gets OFFSET_OUT_OF_RANGE", target, p.LogStart)
 	case target >= p.LogEnd || i < 0:
-		return "", fmt.Errorf("offset %d lies at or behind the log's end, %d", target, p.LogEnd)
+		return Answer{}, fmt.Errorf("offset %d lies at or behind the log's end, %d", target, p.LogEnd)
 	}
 	s := p.Segments[i]
+	l.set(facts{"segment": s, "file": p.list.Path(s.Base, segment.LogSuffix)})
 	l.add("offset %d of %s", target, p.Name)
 	l.add("  segment   %s (%d of %d), %s, offsets %d to %d", filepath.Base(p.list.Path(s.Base, segment.LogSuffix)), i+1, len(p.Segments), size(s.Bytes), s.Base, s.End-1)
 	from, err := p.indexEntry(&l, s.Base, target)
 	if err != nil {
-		return "", err
+		return Answer{}, err
 	}
 	if err := p.batch(&l, s, target, from); err != nil {
-		return "", err
+		return Answer{}, err
 	}
-	return l.String(), nil
+	return l.answer(), nil
 }
 
 // warmEntries is how much of an index's end Kafka looks at first (AbstractIndex), in entries of 8 bytes.
@@ -176,6 +203,7 @@ func (p *Partition) indexEntry(l *lines, base, target int64) (int64, error) {
 	case at < 0:
 		l.add("  index     no entry at or below it: the segment is read from its start")
 	default:
+		l.facts["indexEntry"] = facts{"offset": found.Offset, "position": found.Position}
 		part := "in the cold part"
 		if at >= n-1-warmEntries {
 			part = "in the warm end, which every lookup touches"
@@ -205,8 +233,11 @@ func (p *Partition) batch(l *lines, s Segment, target, from int64) error {
 		h := r.Header()
 		l.add("  scan      %d bytes over %d batches from there", r.Start()-from, passed)
 		l.add("  batch     byte %d, %d bytes, offsets %d to %d, %s, %v, leader epoch %d, checksum %s", r.Start(), h.SizeInBytes, h.BaseOffset, h.LastOffset(), count(int(h.Count), "record"), h.Codec(), h.LeaderEpoch, right(r.Valid()))
+		l.facts["batch"] = facts{"position": r.Start(), "bytes": h.SizeInBytes, "baseOffset": h.BaseOffset, "lastOffset": h.LastOffset(), "records": h.Count,
+			"compression": h.Codec().String(), "leaderEpoch": h.LeaderEpoch, "producerId": h.ProducerID, "control": h.IsControl(), "valid": r.Valid()}
 		p.record(l, r, target)
-		return p.transaction(l, h, target)
+		p.transaction(l, h, target)
+		return nil
 	}
 	return errors.Join(r.Err(), fmt.Errorf("no batch of segment %d holds offset %d", s.Base, target))
 }
@@ -225,6 +256,7 @@ func (p *Partition) record(l *lines, r *logfile.Reader, target int64) {
 		x := rs.Record()
 		if int64(x.Offset) == target {
 			l.add("  record    number %d of the batch, %s, key %d bytes, value %d bytes, %d headers", n, when(x.Timestamp), len(x.Key), len(x.Value), len(x.Headers))
+			l.facts["record"] = facts{"timestamp": x.Timestamp, "keyBytes": len(x.Key), "valueBytes": len(x.Value), "headers": len(x.Headers)}
 			return
 		}
 	}
@@ -236,50 +268,43 @@ func (p *Partition) record(l *lines, r *logfile.Reader, target int64) {
 }
 
 // transaction says whether the batch belongs to a transaction, and how that ended.
-func (p *Partition) transaction(l *lines, h *record.Header, target int64) error {
+func (p *Partition) transaction(l *lines, h *record.Header, target int64) {
 	switch {
 	case h.IsControl():
 		l.add("  control   consumers never get it")
-		return nil
+		return
 	case !h.IsTransactional():
-		return nil
+		return
 	}
 	for _, e := range p.Open {
 		if e.ProducerID == h.ProducerID && int64(e.CurrentTxnFirstOffset) <= target {
 			l.add("  transaction of producer %d, open since offset %d: read_committed consumers do not see it yet", h.ProducerID, e.CurrentTxnFirstOffset)
-			return nil
+			l.facts["transaction"] = "open"
+			return
 		}
 	}
-	for _, s := range p.list.Segments {
-		if s.Txn <= 0 {
-			continue
-		}
-		f, err := logfile.Open(p.fs, p.list.Path(s.Base, segment.TxnIndexSuffix))
-		if err != nil {
-			return err
-		}
-		aborted := false
-		err = logfile.Entries(f, f.SizeInBytes, logfile.TxnEntrySize, func(_ int, raw []byte) (bool, error) {
-			e := logfile.ParseAbortedEntry(raw)
-			if e.ProducerID == h.ProducerID && int64(e.FirstOffset) <= target && target <= int64(e.LastOffset) {
-				aborted = true
-				l.add("  transaction of producer %d, offsets %d to %d: aborted; read_committed consumers skip it", e.ProducerID, e.FirstOffset, e.LastOffset)
-			}
-			return !aborted, nil
-		})
-		if err := errors.Join(err, f.Close()); err != nil || aborted {
-			return err
+	for _, e := range p.aborted {
+		if e.ProducerID == h.ProducerID && int64(e.FirstOffset) <= target && target <= int64(e.LastOffset) {
+			l.add("  transaction of producer %d, offsets %d to %d: aborted; read_committed consumers skip it", e.ProducerID, e.FirstOffset, e.LastOffset)
+			l.facts["transaction"] = "aborted"
+			return
 		}
 	}
 	l.add("  transaction of producer %d: committed", h.ProducerID)
-	return nil
+	l.facts["transaction"] = "committed"
 }
 
 // Disk says who uses a log directory, and what could be freed.
 func Disk(ctx context.Context, fsys vfs.FS, dir string) (string, error) {
+	a, err := DiskAnswer(ctx, fsys, dir)
+	return a.Text, err
+}
+
+// DiskAnswer is Disk in both forms. The text names the 20 largest partitions, the facts all.
+func DiskAnswer(ctx context.Context, fsys vfs.FS, dir string) (Answer, error) {
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
-		return "", err
+		return Answer{}, err
 	}
 	type use struct {
 		name                             string
@@ -289,7 +314,7 @@ func Disk(ctx context.Context, fsys vfs.FS, dir string) (string, error) {
 	var free int64
 	for _, name := range verify.Partitions(entries) {
 		if err := ctx.Err(); err != nil {
-			return "", err
+			return Answer{}, err
 		}
 		list, err := logfile.List(fsys, filepath.Join(dir, name))
 		if err != nil {
@@ -312,18 +337,21 @@ func Disk(ctx context.Context, fsys vfs.FS, dir string) (string, error) {
 		all = append(all, u)
 	}
 	slices.SortStableFunc(all, func(a, b use) int { return int(min(1, max(-1, b.data-a.data))) })
-	var l lines
+	l := lines{facts: facts{"dir": dir, "usableBytes": nil, "totalBytes": nil}}
 	if total, usable, err := fsys.Usage(dir); err == nil {
 		l.add("%s: %s of %s are free", dir, size(int64(usable)), size(int64(total)))
+		l.set(facts{"usableBytes": usable, "totalBytes": total})
 	}
-	sum := int64(0)
+	sum, partitions := int64(0), []facts{}
 	for i, u := range all {
 		sum += u.data
+		partitions = append(partitions, facts{"partition": u.name, "bytes": u.data, "segmentCount": u.segment, "indexBytes": u.indexes, "leftoverBytes": u.leftover})
 		if i < 20 && u.data > 0 {
 			l.add("  %-10s %4d %-8s  indexes up to %-10s %s", size(u.data), u.segment, strings.TrimLeft(count(int(u.segment), "segment"), "0123456789 "), size(u.indexes), u.name)
 		}
 	}
+	l.set(facts{"partitions": partitions, "bytes": sum, "leftoverBytes": free})
 	l.add("  %s in %d partitions", size(sum), len(all))
 	l.add("  could be freed: %s of deleted or stray partitions and leftovers; what retention takes shows \"samsa explain retention\"", size(free))
-	return l.String(), nil
+	return l.answer(), nil
 }

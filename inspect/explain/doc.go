@@ -7,7 +7,7 @@
 //
 // # Data in and out
 //
-// A partition directory, or a log directory, in; a struct out whose String is for people and whose fields are for JSON.
+// A partition directory, or a log directory, in; an [Answer] out: text for people, facts for JSON.
 //
 // # Invariants
 //

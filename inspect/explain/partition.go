@@ -1,9 +1,12 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,8 +46,10 @@ type Partition struct {
 	// LastData is the offset of the last record that consumers see, -1: none.
 	LastData int64
 
-	list *logfile.Partition
-	fs   vfs.FS
+	// aborted come from the markers: an index may be damaged.
+	aborted []producer.CompletedTxn
+	list    *logfile.Partition
+	fs      vfs.FS
 }
 
 // Load reads what a partition directory and the checkpoints beside it tell.
@@ -133,7 +138,11 @@ func (p *Partition) segment(s logfile.Segment, active bool, state *producer.Stat
 			state.Discard()
 			continue
 		}
-		state.Commit(h.NextOffset(), h.MaxTimestamp)
+		for _, t := range state.Commit(h.NextOffset(), h.MaxTimestamp) {
+			if t.Aborted {
+				p.aborted = append(p.aborted, t)
+			}
+		}
 		state.HighWatermark(h.NextOffset())
 	}
 	p.Segments = append(p.Segments, out)
@@ -162,6 +171,7 @@ func Partitions(fsys vfs.FS, dir, topic string) ([]string, error) {
 	if len(all) == 0 {
 		return nil, fmt.Errorf("%s holds no partition of %s", dir, topic)
 	}
+	slices.SortStableFunc(all, func(a, b string) int { return cmp.Compare(len(a), len(b)) }) // 2 before 10
 	return all, nil
 }
 
@@ -195,6 +205,13 @@ func count(n int, noun string) string {
 }
 
 // lines joins what an answer says.
-type lines struct{ strings.Builder }
+type lines struct {
+	strings.Builder
+	facts facts
+}
+
+func (l *lines) set(f facts) { maps.Copy(l.facts, f) }
+
+func (l *lines) answer() Answer { return Answer{l.String(), l.facts} }
 
 func (l *lines) add(format string, args ...any) { fmt.Fprintf(l, format+"\n", args...) }

@@ -64,15 +64,7 @@ func (s Settings) String() string {
 }
 
 // ms prints a duration as settings have it.
-func ms(d time.Duration) string {
-	switch {
-	case d < 0:
-		return "-1"
-	case d == math.MaxInt64:
-		return strconv.FormatInt(math.MaxInt64, 10)
-	}
-	return strconv.FormatInt(d.Milliseconds(), 10)
-}
+func ms(d time.Duration) string { return strconv.FormatInt(inMs(d), 10) }
 
 // Kept says why a segment is still there.
 type Kept struct {
@@ -163,9 +155,22 @@ func (p *Partition) whyKept(s Settings, k Kept, stamp time.Time, source string) 
 	}
 	why := fmt.Sprintf("%s is %s; it goes after %s", source, when(stamp.UnixMilli()), when(stamp.Add(s.Retention).UnixMilli()))
 	if k.Future {
-		why += fmt.Sprintf(". That lies %s ahead: a producer's clock or unit is wrong, and the segment and all behind it stay until then", stamp.Sub(s.Now).Round(time.Second))
+		why += fmt.Sprintf(". That lies %s ahead: a producer's clock or unit is wrong, and the segment and all behind it stay until then", roughly(stamp.Unix()-s.Now.Unix()))
 	}
 	return why
+}
+
+// roughly prints seconds in the largest unit of which there are two. A Duration would end at 292 years.
+func roughly(seconds int64) string {
+	for _, u := range []struct {
+		seconds int64
+		name    string
+	}{{31556952, "years"}, {86400, "days"}, {3600, "hours"}, {60, "minutes"}} {
+		if seconds >= 2*u.seconds {
+			return fmt.Sprintf("%d %s", seconds/u.seconds, u.name)
+		}
+	}
+	return count(int(seconds), "second")
 }
 
 // String is the answer in lines.

@@ -1,8 +1,10 @@
 package cli
 
 import (
-	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
 	"path/filepath"
 	"strconv"
 
@@ -23,6 +25,9 @@ type explainFlags struct {
 	policy                    string
 }
 
+// explainer answers one question about a partition.
+type explainer func(*explain.Partition, explain.Settings) (explain.Answer, error)
+
 func newExplainCommand() *cobra.Command {
 	f := &explainFlags{given: explain.DefaultSettings()}
 	cmd := parentCommand("explain", "Why is it so? Answers from the files of a data directory",
@@ -35,23 +40,22 @@ Settings of topics are read from the metadata log in the log directory (or in
 its server.properties. Flags go before both; Kafka's defaults come last.`)
 	flags := cmd.PersistentFlags()
 	flags.StringVarP(&f.dir, "dir", "d", "samsa-data", "the log directory")
-	each := func(use, short string, answer func(p *explain.Partition, s explain.Settings) (string, any, error)) *cobra.Command {
+	each := func(use, short string, answer explainer) *cobra.Command {
 		return &cobra.Command{Use: use, Short: short, Args: exactly(1, "a topic, or a partition as topic-0"),
 			RunE: func(cmd *cobra.Command, args []string) error { return f.each(cmd, args[0], answer) }}
 	}
-	retention := each("retention TOPIC", "What keeps each segment, and when it goes", func(p *explain.Partition, s explain.Settings) (string, any, error) {
-		a := p.Retention(s)
-		return a.String(), a, nil
+	retention := each("retention TOPIC", "What keeps each segment, and when it goes", func(p *explain.Partition, s explain.Settings) (explain.Answer, error) {
+		return p.Retention(s).Answer(), nil
 	})
-	compaction := each("compaction TOPIC", "What is clean, dirty or cannot be compacted, and why", func(p *explain.Partition, s explain.Settings) (string, any, error) {
-		return p.Compaction(s), p, nil
+	compaction := each("compaction TOPIC", "What is clean, dirty or cannot be compacted, and why", func(p *explain.Partition, s explain.Settings) (explain.Answer, error) {
+		return p.CompactionAnswer(s), nil
 	})
-	visibility := each("visibility TOPIC", "Log start, last stable offset, high watermark and end, and what holds them", func(p *explain.Partition, _ explain.Settings) (string, any, error) {
-		return p.Visibility(), p, nil
+	visibility := each("visibility TOPIC", "Log start, last stable offset, high watermark and end, and what holds them", func(p *explain.Partition, _ explain.Settings) (explain.Answer, error) {
+		return p.VisibilityAnswer(), nil
 	})
 	f.settingFlags(retention, compaction)
 	cmd.AddCommand(f.offset(), retention, compaction, visibility, f.disk())
-	flags.BoolVar(&f.asJSON, "json", false, "print JSON; not for offset and disk")
+	flags.BoolVar(&f.asJSON, "json", false, "print one JSON document")
 	return cmd
 }
 
@@ -99,12 +103,12 @@ func (f *explainFlags) topics() (*topics, error) {
 	}
 	var err error
 	if t.known, err = lookAround(vfs.NewOS(), t.where); err != nil {
-		return nil, withHint(err, "Settings can be given by flags, with --metadata naming an empty directory.")
+		return nil, withHint(unreadablePath(err), "Settings can be given by flags, with --metadata naming an empty directory.")
 	}
 	if f.configFile != "" {
 		props, err := readProperties(f.configFile)
 		if err != nil {
-			return nil, err
+			return nil, unreadablePath(err)
 		}
 		if t.static, _, err = config.Load(props); err != nil {
 			return nil, fmt.Errorf("configuration %s: %w", f.configFile, err)
@@ -131,6 +135,9 @@ func (f *explainFlags) settings(cmd *cobra.Command, t *topics, topic string) (s 
 		s.MinDirtyRatio, s.MinCompactionLag = c.MinCleanableDirtyRatio, explain.Milliseconds(c.MinCompactionLagMs)
 		s.MaxCompactionLag, s.SegmentAge = explain.Milliseconds(c.MaxCompactionLagMs), explain.Milliseconds(c.SegmentMs)
 	}
+	if r := f.given.MinDirtyRatio; !(r >= 0 && r <= 1) {
+		return s, usagef("--min-dirty-ratio: a number from 0 to 1")
+	}
 	flags := cmd.Flags()
 	for name, set := range map[string]func(){
 		"retention-ms":          func() { s.Retention = explain.Milliseconds(f.retentionMs) },
@@ -147,11 +154,11 @@ func (f *explainFlags) settings(cmd *cobra.Command, t *topics, topic string) (s 
 	return s, err
 }
 
-func (f *explainFlags) each(cmd *cobra.Command, topic string, answer func(p *explain.Partition, s explain.Settings) (string, any, error)) error {
+func (f *explainFlags) each(cmd *cobra.Command, topic string, answer explainer) error {
 	fsys := vfs.NewOS()
 	dirs, err := explain.Partitions(fsys, f.dir, topic)
 	if err != nil {
-		return withHint(err, "Name the log directory with --dir.")
+		return withHint(unreadablePath(err), "Name the log directory with --dir.")
 	}
 	var known *topics
 	asks := cmd.Flags().Lookup("policy") != nil
@@ -160,10 +167,11 @@ func (f *explainFlags) each(cmd *cobra.Command, topic string, answer func(p *exp
 			return err
 		}
 	}
+	var all []map[string]any
 	for i, dir := range dirs {
 		p, err := explain.Load(cmd.Context(), fsys, dir)
 		if err != nil {
-			return err
+			return unreadablePath(err)
 		}
 		var s explain.Settings
 		if asks {
@@ -178,19 +186,31 @@ func (f *explainFlags) each(cmd *cobra.Command, topic string, answer func(p *exp
 				fmt.Fprintln(cmd.OutOrStdout(), s)
 			}
 		}
-		text, doc, err := answer(p, s)
+		a, err := answer(p, s)
 		if err != nil {
-			return err
+			return fmt.Errorf("%s: %w", p.Name, unreadablePath(err))
 		}
-		if f.asJSON {
-			if err := printJSON(cmd.OutOrStdout(), doc); err != nil {
-				return err
-			}
-			continue
+		if all = append(all, a.Facts); !f.asJSON {
+			fmt.Fprint(cmd.OutOrStdout(), a.Text)
 		}
-		fmt.Fprint(cmd.OutOrStdout(), text)
 	}
-	return nil
+	if !f.asJSON {
+		return nil
+	}
+	doc := map[string]any{"partitions": all}
+	if len(all) == 1 { // scripts that ask about one partition read its facts at the top
+		maps.Copy(doc, all[0])
+	}
+	return printJSON(cmd.OutOrStdout(), doc)
+}
+
+// unreadablePath says which file could not be read, without the name of the system call.
+func unreadablePath(err error) error {
+	var path *fs.PathError
+	if errors.As(err, &path) {
+		return fmt.Errorf("%s cannot be read: %w", path.Path, path.Err)
+	}
+	return err
 }
 
 func (f *explainFlags) offset() *cobra.Command {
@@ -200,9 +220,8 @@ func (f *explainFlags) offset() *cobra.Command {
 			if err != nil || n < 0 {
 				return usagef("%q is no offset", args[1])
 			}
-			return f.each(cmd, args[0], func(p *explain.Partition, _ explain.Settings) (string, any, error) {
-				text, err := p.Offset(n)
-				return text, text, err
+			return f.each(cmd, args[0], func(p *explain.Partition, _ explain.Settings) (explain.Answer, error) {
+				return p.OffsetAnswer(n)
 			})
 		}}
 }
@@ -210,14 +229,18 @@ func (f *explainFlags) offset() *cobra.Command {
 func (f *explainFlags) disk() *cobra.Command {
 	return &cobra.Command{Use: "disk", Short: "Who uses the disk, and what could be freed", Args: exactly(0, ""),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return printDisk(cmd.Context(), cmd, f.dir)
+			return f.printDisk(cmd)
 		}}
 }
 
-func printDisk(ctx context.Context, cmd *cobra.Command, dir string) error {
-	text, err := explain.Disk(ctx, vfs.NewOS(), dir)
-	if err == nil {
-		fmt.Fprint(cmd.OutOrStdout(), text)
+func (f *explainFlags) printDisk(cmd *cobra.Command) error {
+	a, err := explain.DiskAnswer(cmd.Context(), vfs.NewOS(), f.dir)
+	if err != nil {
+		return withHint(unreadablePath(err), "Name the log directory with --dir.")
 	}
+	if f.asJSON {
+		return printJSON(cmd.OutOrStdout(), a.Facts)
+	}
+	_, err = fmt.Fprint(cmd.OutOrStdout(), a.Text)
 	return err
 }
