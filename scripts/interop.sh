@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Other people's clients and tools against Samsa.
 #
-#   scripts/interop.sh [part]…     install tools admin matrix go dump repair takeover swap adopt readonly fromlogs kill rolling connect distributed streams streams-groups share; all of them if none is named
+#   scripts/interop.sh [part]…     install tools admin matrix go dump repair undelete takeover swap adopt readonly fromlogs kill rolling connect distributed streams streams-groups share; all of them if none is named
 #
 #     install         bring what the other parts need (Debian, Maven, npm); says what it does
 #     tools           Apache Kafka's own command line tools
@@ -10,6 +10,7 @@
 #     go              the Go tests of interop/ (sarama, kafka-go, librdkafka, franz-go)
 #     dump            Kafka's dump tool and samsa dump over the same files
 #     repair          damaged directories, repaired: Apache Kafka starts on them and serves what is left
+#     undelete        what was deleted by mistake on Apache Kafka is brought back, and it serves that
 #     takeover        Apache Kafka starts on a directory of Samsa's, and hands it back; an older release reads its own again
 #     adopt           what samsa adopt says of a killed Apache Kafka's directory; savepoint and rollback
 #     readonly        samsa serve --read-only over a directory of ZooKeeper's time, to Java clients
@@ -35,7 +36,7 @@ root=$(dirname "$here")
 # with files of its own, after what both need is there.
 first=(install tools)
 lane1=(admin matrix go dump takeover swap kill)
-lane2=(repair adopt readonly fromlogs rolling connect distributed streams streams-groups share)
+lane2=(repair undelete adopt readonly fromlogs rolling connect distributed streams streams-groups share)
 
 parts=("$@")
 trap stop_all EXIT

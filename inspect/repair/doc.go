@@ -17,6 +17,7 @@
 //   - REP-3: a byte that is taken out of a file is durable elsewhere before.
 //   - REP-4: batches with a right checksum are kept; only those of Kafka's own topics lose records, which no Kafka can read.
 //   - REP-5: after Undo every file is as it was, byte for byte.
+//   - REP-6: the changes of a Script are neither repeated nor taken back once a broker has run on the directory.
 //
 // # Concurrency
 //

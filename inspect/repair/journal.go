@@ -13,15 +13,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // op is one line of the journal: a change that is about to be made. Path and To are relative to
 // the directory that is repaired, Saved and Staged to the journal's.
 type op struct {
-	// Op is replace, move, cut, splice, patch, rename, aside or rmdir; begin and end enclose them, undo says that undoing has
-	// begun.
+	// Op is replace, move, cut, splice, patch, append, rename, aside or rmdir; begin and end enclose them, undo says that undoing has
+	// begun. enter and witness change nothing: they tell of another log directory, and of quorum-state.
 	Op string `json:"op"`
+	// In is another log directory of the node, to which all paths of the line are relative.
+	In string `json:"in,omitempty"`
 	// Root is the directory that was repaired, if it is not the journal's own; begin tells it.
 	Root string `json:"root,omitempty"`
 	Path string `json:"path,omitempty"`
@@ -30,12 +33,13 @@ type op struct {
 	// Saved is where what was there is kept, Staged where what comes is ready.
 	Saved  string `json:"saved,omitempty"`
 	Staged string `json:"staged,omitempty"`
-	// From and Size: cut takes the bytes From … Size-1; splice makes a file of Size bytes shorter; aside takes one away.
+	// From and Size: cut takes the bytes From … Size-1; splice makes a file of Size bytes shorter; aside takes one away;
+	// undo has taken back all but the first From lines.
 	From int64 `json:"from,omitempty"`
 	Size int64 `json:"size,omitempty"`
 	// Ranges are what splice takes out, in the old file.
 	Ranges []span `json:"ranges,omitempty"`
-	// Old and New are the bytes that patch changes at From.
+	// Old and New are the bytes that patch changes at From; append writes New there.
 	Old []byte `json:"old,omitempty"`
 	New []byte `json:"new,omitempty"`
 	// ModTime is that of the file before, in ns since the epoch.
@@ -60,10 +64,20 @@ type journal struct {
 	fs vfs.FS
 	// dir is the directory that is repaired, home where the journal and its files lie: the same, but where room is made.
 	dir, home string
-	name      string
-	f         vfs.File
-	size      int64
-	n         int
+	// elsewhere is dir if that is another log directory than the one with the journal.
+	elsewhere string
+	*lines
+}
+
+// lines is the file of a journal.
+type lines struct {
+	name string
+	f    vfs.File
+	size int64
+	n    int
+	// others are the directories of its enter lines, election its witness line.
+	others   []string
+	election *op
 }
 
 // Journals lists the journals in a directory, oldest first.
@@ -89,7 +103,7 @@ func journalsOf(fsys vfs.FS, dir, home string) ([]string, error) {
 	}
 	return slices.DeleteFunc(all, func(path string) bool {
 		root, err := rootOf(fsys, path)
-		return err == nil && root != "" && root != absolute(dir)
+		return err == nil && root != "" && !samedir.Is(fsys, root, dir)
 	}), nil
 }
 
@@ -119,7 +133,7 @@ func absolute(dir string) string {
 
 func createJournal(fsys vfs.FS, dir, home string, now time.Time) (*journal, error) {
 	stamp := now.UTC().Format("20060102T150405.000000000")
-	j := &journal{fs: fsys, dir: dir, home: home, name: prefix + strings.ReplaceAll(stamp, ".", "-")}
+	j := &journal{fs: fsys, dir: dir, home: home, lines: &lines{name: prefix + strings.ReplaceAll(stamp, ".", "-")}}
 	f, err := fsys.OpenFile(j.own(j.name+journalSuffix), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return nil, err
@@ -148,7 +162,7 @@ func openJournal(fsys vfs.FS, path string) (*journal, []op, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	j := &journal{fs: fsys, dir: root, home: filepath.Dir(path), name: strings.TrimSuffix(filepath.Base(path), journalSuffix), f: f}
+	j := &journal{fs: fsys, dir: root, home: filepath.Dir(path), lines: &lines{name: strings.TrimSuffix(filepath.Base(path), journalSuffix), f: f}}
 	ops, err := j.load()
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
@@ -180,6 +194,14 @@ func (j *journal) load() ([]op, error) {
 				return nil, fmt.Errorf("line %d leads out of the directory", len(ops)+1)
 			}
 		}
+		switch {
+		case o.Op == "witness":
+			j.election = &o
+		case o.Op == "enter" && j.election != nil:
+			j.others = append(j.others, o.In)
+		case o.In != "" && !slices.Contains(j.others, o.In):
+			return nil, fmt.Errorf("line %d leads out of the directory", len(ops)+1)
+		}
 		ops = append(ops, o)
 		j.size += int64(len(line) + 1)
 		j.n = max(j.n, 2*len(ops))
@@ -193,6 +215,7 @@ const maxJournal = 256 << 20
 
 // write makes a line durable.
 func (j *journal) write(o op) error {
+	o.In = j.elsewhere
 	b, err := json.Marshal(o)
 	if err != nil {
 		return err
@@ -229,6 +252,14 @@ func (j *journal) rel(path string) (string, error) {
 
 // sweep removes files of the journal that no line of it speaks of: they were being prepared when it ended.
 func (j *journal) sweep(ops []op) error {
+	err := j.sweepHome(ops)
+	for _, dir := range j.others {
+		err = errors.Join(err, j.in(dir).sweepHome(ops), j.fs.SyncDir(dir))
+	}
+	return err
+}
+
+func (j *journal) sweepHome(ops []op) error {
 	entries, err := j.fs.ReadDir(j.home)
 	if err != nil {
 		return err

@@ -44,6 +44,8 @@ func (j *journal) apply(o op) error {
 			return nil
 		}
 		return errors.Join(j.rename(staged, path), j.fs.Chtimes(path, time.Unix(0, o.ModTime)))
+	case "append":
+		return j.endWith(o, o.New)
 	case "patch":
 		return j.with(path, func(f vfs.File) error { return writeSync(f, o.New, o.From) }, o.ModTime)
 	case "rename":
@@ -85,6 +87,8 @@ func (j *journal) revert(o op) error {
 		return j.remove(saved)
 	case "splice":
 		return j.unsplice(o)
+	case "append":
+		return j.endWith(o, o.Old)
 	case "patch":
 		return j.with(path, func(f vfs.File) error { return writeSync(f, o.Old, o.From) }, o.ModTime)
 	case "rename":
@@ -97,6 +101,16 @@ func (j *journal) revert(o op) error {
 		return j.bringBack(o)
 	}
 	return nil
+}
+
+// endWith makes tail all that the file of a line has from o.From on.
+func (j *journal) endWith(o op, tail []byte) error {
+	return j.with(j.path(o.Path), func(f vfs.File) error {
+		if err := f.Truncate(o.From); err != nil {
+			return err
+		}
+		return writeSync(f, tail, o.From)
+	}, o.ModTime)
 }
 
 // bringBack copies a file back that was taken to another file system.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -34,6 +35,9 @@ type Options struct {
 	Metadata func() (*Metadata, error)
 	// Free, if set, makes room and does nothing else.
 	Free *Free
+	// Script, if set, makes the plan, and nothing else is done. Dir is then the log directory with the metadata log, and Others
+	// are locked too. It is asked again after its changes were made, or some of them, and returns what is left to do.
+	Script func(context.Context) ([]Change, error)
 	// Now stamps the journal; nil stands for time.Now.
 	Now func() time.Time
 }
@@ -46,11 +50,12 @@ func (o *Options) complete() {
 		o.Now = time.Now
 	}
 	o.Dir = filepath.Clean(o.Dir)
+	o.Others = samedir.Once(o.FS, append([]string{o.Dir}, o.Others...)...)[1:]
 }
 
 // Action is one thing to do.
 type Action struct {
-	// Kind is patch, quarantine, cut, rebuild, replace, move, rename, rmdir or aside.
+	// Kind is patch, quarantine, cut, rebuild, replace, append, move, rename, rmdir or aside.
 	Kind string `json:"kind"`
 	Path string `json:"path"`
 	// Position and Length are the bytes concerned; -1: the whole file.
@@ -102,6 +107,9 @@ func MakePlan(ctx context.Context, o Options) (*Plan, error) {
 	o.complete()
 	if o.Free != nil {
 		return o.freePlan(ctx)
+	}
+	if o.Script != nil {
+		return o.scriptPlan(ctx)
 	}
 	p := &planner{o: &o, plan: &Plan{}, ends: map[string]int64{}, mended: map[string]bool{}, cleared: map[string]bool{}}
 	v := verify.Options{FS: o.FS, Path: o.Dir, Notes: true, Metadata: o.Metadata, Others: o.Others}

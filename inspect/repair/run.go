@@ -59,6 +59,22 @@ func lock(fsys vfs.FS, dir string) (func() error, error) {
 	}, nil
 }
 
+// lockAll takes the locks of all directories, or of none.
+func lockAll(fsys vfs.FS, dirs []string) (func() error, error) {
+	if len(dirs) == 0 {
+		return func() error { return nil }, nil
+	}
+	first, err := lock(fsys, dirs[0])
+	if err != nil {
+		return nil, err
+	}
+	rest, err := lockAll(fsys, dirs[1:])
+	if err != nil {
+		return nil, errors.Join(err, first())
+	}
+	return func() error { return errors.Join(rest(), first()) }, nil
+}
+
 // Result is what a repair has done.
 type Result struct {
 	// Journal is the path that Undo takes; "" when there was nothing to do.
@@ -72,7 +88,11 @@ type Result struct {
 func Run(ctx context.Context, o Options, each func(Action)) (result *Result, err error) {
 	o.complete()
 	dir := root(o.FS, o.Dir)
-	unlock, err := lock(o.FS, dir)
+	locked := []string{dir}
+	if o.Script != nil {
+		locked = append(locked, o.Others...)
+	}
+	unlock, err := lockAll(o.FS, locked)
 	if err != nil {
 		return nil, err
 	}
@@ -150,15 +170,20 @@ func unfinished(fsys vfs.FS, dir, home string) (*journal, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch {
+	switch touched := j.untouched(); {
+	case errors.Is(touched, errServedSince): // a new plan begins with what is there now
+		return nil, j.close()
 	case slices.ContainsFunc(ops, func(o op) bool { return o.Op == "undo" }):
 		return nil, closing(j, fmt.Errorf("%s: %w", paths[len(paths)-1], ErrUnfinished))
 	case len(ops) > 0 && ops[len(ops)-1].Op == "end":
 		return nil, j.close()
 	case len(ops) == 0 && home != dir: // it tells nothing, not even of what it is about
 		return nil, errors.Join(j.close(), fsys.Remove(paths[len(paths)-1]))
+	case touched != nil:
+		return nil, closing(j, touched)
 	case len(ops) > 0:
-		if err := j.apply(ops[len(ops)-1]); err != nil {
+		last := ops[len(ops)-1]
+		if err := j.in(last.In).apply(last); err != nil {
 			return nil, closing(j, err)
 		}
 	default:
@@ -197,22 +222,50 @@ func Undo(ctx context.Context, fsys vfs.FS, path string) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := j.untouched(); err != nil {
+		return 0, closing(j, err)
+	}
+	unlockOthers, err := lockAll(fsys, j.others)
+	if err != nil {
+		return 0, closing(j, err)
+	}
+	defer func() { err = errors.Join(err, unlockOthers()) }()
 	if err := j.write(op{Op: "undo"}); err != nil {
 		return 0, closing(j, err)
 	}
-	for _, o := range slices.Backward(ops) {
-		if err := ctx.Err(); err != nil {
-			return n, closing(j, err)
-		}
-		if err := j.revert(o); err != nil {
-			return n, closing(j, fmt.Errorf("%s %s: %w", o.Op, o.Path, err))
-		}
-		n++
+	if n, err = j.revertAll(ctx, ops); err != nil {
+		return n, closing(j, err)
 	}
 	if err := closing(j, j.sweep(nil)); err != nil {
 		return n, err
 	}
 	return n, errors.Join(fsys.Remove(path), fsys.SyncDir(filepath.Dir(path)))
+}
+
+// revertAll takes the lines back, the last one first. A name that was given back may be another directory's next, so an undo
+// that is repeated goes on from the last renaming that it has noted.
+func (j *journal) revertAll(ctx context.Context, ops []op) (n int, err error) {
+	left := len(ops)
+	for _, o := range ops {
+		if o.Op == "undo" && o.From > 0 {
+			left = int(min(int64(left), o.From))
+		}
+	}
+	for i, o := range slices.Backward(ops[:left]) {
+		if err := ctx.Err(); err != nil {
+			return n, err
+		}
+		if o.Op == "rename" {
+			if err := j.write(op{Op: "undo", From: int64(i + 1)}); err != nil {
+				return n, err
+			}
+		}
+		if err := j.in(o.In).revert(o); err != nil {
+			return n, fmt.Errorf("%s %s: %w", o.Op, o.Path, err)
+		}
+		n++
+	}
+	return n, nil
 }
 
 // laterThan is a journal about dir that was begun after the one at path.

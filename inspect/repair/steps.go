@@ -2,6 +2,8 @@ package repair
 
 import (
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -138,6 +140,30 @@ func (j *journal) patch(path, why string, at int64, old, right []byte) error {
 	}
 	o := op{Op: "patch", Path: rel, From: at, Old: old, New: right, Why: why}
 	if o.ModTime, _, err = j.modTime(path); err != nil {
+		return err
+	}
+	return j.do(o)
+}
+
+// append writes a new end of a file from byte at on. A torn end that is there is kept in the line.
+func (j *journal) append(path, why string, at int64, tail []byte) error {
+	rel, err := j.rel(path)
+	if err != nil {
+		return err
+	}
+	o := op{Op: "append", Path: rel, From: at, New: tail, Why: why}
+	if o.ModTime, o.Size, err = j.modTime(path); err != nil {
+		return err
+	}
+	if o.Size < at || o.Size-at > maxJournal/4 {
+		return fmt.Errorf("it has %d bytes and should end at %d", o.Size, at)
+	}
+	in, err := j.source(path)
+	if err != nil {
+		return err
+	}
+	o.Old, err = io.ReadAll(io.NewSectionReader(in, at, o.Size-at))
+	if err := errors.Join(err, in.Close()); err != nil {
 		return err
 	}
 	return j.do(o)

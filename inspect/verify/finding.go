@@ -53,6 +53,7 @@ const (
 	MetaProperties  Rule = "meta-properties"
 	DirectoryName   Rule = "directory-name"
 	Leftover        Rule = "leftover"
+	DeletedRecords  Rule = "deleted-records"
 	Orphan          Rule = "orphan"
 	UnknownFile     Rule = "unknown-file"
 	StrayPartition  Rule = "stray-partition"

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/logdir"
@@ -36,11 +37,11 @@ func (o *Options) places(only string, facts *dirFacts, batches map[string]int64,
 		}
 		dirs := []string{dir}
 		for _, other := range o.Others {
-			if same, err := ReadMeta(o.FS, other); err == nil && same.ClusterID == meta.ClusterID && same.NodeID == meta.NodeID && filepath.Clean(other) != filepath.Clean(dir) {
+			if same, err := ReadMeta(o.FS, other); err == nil && same.ClusterID == meta.ClusterID && same.NodeID == meta.NodeID {
 				dirs = append(dirs, other)
 			}
 		}
-		f, err := m.Foretell(o.FS, dirs, meta.NodeID, false)
+		f, err := m.Foretell(o.FS, samedir.Once(o.FS, dirs...), meta.NodeID, false)
 		if err != nil {
 			return err
 		}

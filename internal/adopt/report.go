@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/samsalog/samsa/internal/adopt/undelete"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -38,6 +39,8 @@ type Report struct {
 	Aside        []Aside       `json:"aside"`
 	Groups       []*Group      `json:"groups"`
 	Transactions []Transaction `json:"transactions"`
+	// Deleted are records that were deleted and can still be had.
+	Deleted []undelete.Remains `json:"deleted"`
 	// Unread is what could not be read.
 	Unread []string `json:"unread"`
 	Serve  Verdict  `json:"serve"`
@@ -93,7 +96,7 @@ func Look(ctx context.Context, o Options) (*Report, error) {
 		o.Dirs, apart = append(slices.Clone(o.Dirs), o.MetadataDir), true
 	}
 	l := &looker{Options: o, apart: apart, r: &Report{NodeID: -1}, partitions: map[string][]*Partition{}}
-	for _, step := range []func(context.Context) error{l.directories, l.metadata, l.topics, l.groups, l.transactions} {
+	for _, step := range []func(context.Context) error{l.directories, l.metadata, l.topics, l.groups, l.transactions, l.deleted} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -101,6 +104,13 @@ func Look(ctx context.Context, o Options) (*Report, error) {
 	l.writer()
 	l.verdict()
 	return l.r, nil
+}
+
+func (l *looker) deleted(ctx context.Context) (err error) {
+	if l.r.Deleted, err = undelete.Find(ctx, undelete.Options{FS: l.FS, Dirs: l.Dirs}); err != nil {
+		l.unread(err)
+	}
+	return ctx.Err()
 }
 
 // unread notes what could not be read (ADO-3).

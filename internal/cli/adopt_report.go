@@ -31,6 +31,7 @@ func printAdoption(w io.Writer, r *adopt.Report, all bool) error {
 	p.groups()
 	p.transactions()
 	p.serve()
+	p.deleted()
 	return p.err
 }
 
@@ -267,4 +268,17 @@ func (p *adoption) serve() {
 	p.list("To know:", v.Notes)
 	p.list("What would change on disk:", v.Changes)
 	p.list("What would stay:", v.Stays)
+}
+
+// deleted comes last, where it is seen.
+func (p *adoption) deleted() {
+	var dirs, lines []string
+	for _, d := range p.r.Directories {
+		dirs = append(dirs, d.Path)
+	}
+	for _, r := range p.r.Deleted {
+		f := r.Finding(dirs)
+		lines = append(lines, f.What+". "+f.Means)
+	}
+	p.list("Deleted, and still on disk:", lines)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"github.com/samsalog/samsa/inspect/repair"
 	"github.com/samsalog/samsa/inspect/verify"
 	"github.com/samsalog/samsa/internal/adopt"
+	"github.com/samsalog/samsa/internal/adopt/undelete"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
@@ -70,21 +72,28 @@ func (k *knownCluster) forRepair() *repair.Metadata {
 
 // besides asks the metadata log that lies beside what is looked at: in a log directory, around a partition's directory, or in one of
 // the other log directories that are named.
-func besides(path string, others []string) func() (*verify.Metadata, error) {
+func besides(ctx context.Context, path string, others []string) func() (*verify.Metadata, error) {
 	around := filepath.Dir(filepath.Clean(path))
 	if abs, err := filepath.Abs(path); err == nil {
 		around = filepath.Dir(abs)
 	}
 	for _, dir := range append([]string{path, around}, others...) {
 		if _, err := os.Stat(filepath.Join(dir, metadataLog)); err == nil {
-			return func() (*verify.Metadata, error) {
-				k, err := lookAround(vfs.NewOS(), dir)
-				if k == nil || err != nil {
-					return nil, err
-				}
-				return k.forRepair(), nil
-			}
+			return asking(ctx, dir)
 		}
 	}
 	return nil
+}
+
+// asking reads the metadata log of a log directory whenever it is asked.
+func asking(ctx context.Context, dir string) func() (*verify.Metadata, error) {
+	return func() (*verify.Metadata, error) {
+		k, err := lookAround(vfs.NewOS(), dir)
+		if k == nil || err != nil {
+			return nil, err
+		}
+		m := k.forRepair()
+		m.Removed, err = undelete.Removed(ctx, vfs.NewOS(), dir, k.image)
+		return m, err
+	}
 }

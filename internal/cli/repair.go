@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/samsalog/samsa/inspect/repair"
+	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/internal/spoken"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
@@ -18,7 +18,7 @@ import (
 type repairFlags struct {
 	options             repair.Options
 	yes, dryRun, asJSON bool
-	undo                string
+	undo, undelete      string
 	metadata            string
 	logDirs             []string
 	nodeID              int32
@@ -48,6 +48,12 @@ agrees: what is left of it, the metadata log, and the broker's other directories
 which --log-dirs names. The cluster id stands in no log: if no directory tells it,
 it has to be given.
 
+--undelete brings back what is still on disk of a topic after a deletion by mistake:
+of the topic, by a retention that was too short, or by DeleteRecords. Kill the
+broker at once, for it removes the files after a minute, and name all its log
+directories. If the topic was made again since and holds records, that one goes on
+as TOPIC-remade1.
+
 --free makes room on a full disk instead: leftovers, then the oldest sealed
 segments of topics that are not compacted, are moved to --aside, a directory on
 another disk, until so much is free. The journal lies there too.
@@ -56,15 +62,24 @@ A broker must not be running on the directory: the lock is taken first. A repair
 that was interrupted is continued by the same command.`,
 		Example: `  samsa repair samsa-data
   samsa repair samsa-data --yes
+  samsa repair samsa-data --undelete orders --yes
   samsa repair /var/lib/kafka --free 20G --aside /mnt/spare --yes`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("undelete") {
+				return atLeast(1, "the log directories of the broker")(cmd, args)
+			}
 			if f.undo != "" {
 				return exactly(0, "")(cmd, args)
 			}
 			return exactly(1, "the directory to repair")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if f.undo != "" {
+			switch {
+			case f.yes && f.dryRun:
+				return usagef("--yes and --dry-run contradict each other")
+			case cmd.Flags().Changed("undelete"):
+				return f.runUndelete(cmd, args)
+			case f.undo != "":
 				return undoRepair(cmd, f.undo)
 			}
 			return f.run(cmd, args[0])
@@ -80,6 +95,7 @@ that was interrupted is continued by the same command.`,
 	flags.Int32Var(&f.nodeID, "node-id", checkpoint.NoNodeID, "the node's `ID`, for a meta.properties that is lost")
 	flags.StringVar(&f.free, "free", "", "make room until so many `BYTES` are free, as 20G; does nothing else")
 	flags.StringVar(&f.aside, "aside", "", "the `DIRECTORY` on another disk that --free moves segments to")
+	flags.StringVar(&f.undelete, "undelete", "", "bring back the deleted records of this `TOPIC` that are still on disk; does nothing else")
 	flags.StringVar(&f.undo, "undo", "", "take the repair of this `JOURNAL` back")
 	flags.BoolVar(&f.asJSON, "json", false, "print one JSON object per action and finding")
 	return cmd
@@ -100,8 +116,6 @@ func (f *repairFlags) run(cmd *cobra.Command, dir string) error {
 	o := f.options
 	o.Dir = dir
 	switch {
-	case f.yes && f.dryRun:
-		return usagef("--yes and --dry-run contradict each other")
 	case (f.free == "") != (f.aside == ""):
 		return usagef("--free and --aside go together: how much room, and the directory on another disk to move segments to")
 	case f.free != "":
@@ -114,14 +128,11 @@ func (f *repairFlags) run(cmd *cobra.Command, dir string) error {
 	if f.nodeID >= 0 {
 		o.NodeID = &f.nodeID
 	}
-	o.Others = slices.DeleteFunc(append(f.logDirs, f.metadata), func(d string) bool { return d == "" || filepath.Clean(d) == filepath.Clean(dir) })
+	o.Others = samedir.Once(vfs.NewOS(), append(f.logDirs, f.metadata)...)
 	at := f.metadataDir(dir, o.Others)
-	o.Metadata = func() (*repair.Metadata, error) {
-		k, err := lookAround(vfs.NewOS(), at)
-		if k == nil || err != nil {
-			return nil, err
-		}
-		return k.forRepair(), nil
+	o.Metadata = asking(cmd.Context(), at)
+	if o.Free == nil {
+		tellRemains(cmd.Context(), append([]string{dir}, o.Others...), false, findingPrinter(cmd, f.asJSON))
 	}
 	if f.yes {
 		return doRepair(cmd, o, f.asJSON)

@@ -54,7 +54,7 @@ func runVerify(cmd *cobra.Command, o verify.Options, args []string, asJSON, quie
 	var total verify.Summary
 	o.Others = args
 	for _, path := range args {
-		o.Path, o.Metadata = path, besides(path, args)
+		o.Path, o.Metadata = path, besides(cmd.Context(), path, args)
 		sum, err := verify.Run(cmd.Context(), o, out)
 		if err != nil {
 			return withHint(err, "Name a log directory, a partition's directory or a file in one.")
@@ -62,6 +62,7 @@ func runVerify(cmd *cobra.Command, o verify.Options, args []string, asJSON, quie
 		total.Add(sum)
 	}
 	bar.done()
+	total.Notes += tellRemains(cmd.Context(), args, o.Notes, out)
 	if asJSON {
 		line, err := appendJSONLine(nil, struct {
 			Kind string `json:"kind"`
