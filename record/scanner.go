@@ -24,6 +24,12 @@ func NewScanner(b []byte) *Scanner { return &Scanner{b: b} }
 // Next goes to the next whole batch. It is false at the end, before a batch that is not all there, and at
 // bytes that are no batch (then Err says why). A run of zeros is the latter: its length field is 0.
 func (s *Scanner) Next() bool {
+	var h Header
+	return s.next(&h)
+}
+
+// next is Next, and leaves the header of the batch in h.
+func (s *Scanner) next(h *Header) bool {
 	s.batch = nil
 	rest := s.b[s.pos:]
 	if s.err != nil || len(rest) < LogOverhead {
@@ -37,8 +43,8 @@ func (s *Scanner) Next() bool {
 		s.err = s.corrupt(corruptLength(length))
 		return false
 	}
-	h, err := ParseHeader(rest)
-	switch {
+	var err error
+	switch *h, err = ParseHeader(rest); {
 	case err == ErrShort:
 		return false
 	case err != nil:

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 )
@@ -60,7 +61,17 @@ type Validated = Checked
 // Kept as sent, like in Kafka: offset deltas inside an uncompressed batch, unknown attribute bits while
 // nothing else changes, the delete horizon bit, timestamps of -1.
 func Inspect(b Batch, v Validation) (Checked, error) {
-	h, err := b.shallow(v)
+	h, err := b.whole()
+	if err != nil {
+		return Checked{}, err
+	}
+	return Sole{b, h}.Inspect(v)
+}
+
+// Inspect is the function Inspect for a batch whose header was read.
+func (s Sole) Inspect(v Validation) (Checked, error) {
+	b, h := s.Batch, s.Header
+	err := b.shallow(&h, &v)
 	if err != nil {
 		return Checked{}, err
 	}
@@ -90,25 +101,22 @@ func Inspect(b Batch, v Validation) (Checked, error) {
 }
 
 // shallow checks what needs no look at the records, in Kafka's order.
-func (b Batch) shallow(v Validation) (Header, error) {
-	h, err := b.whole()
+func (b Batch) shallow(h *Header, v *Validation) error {
 	switch {
-	case err != nil:
-		return h, err
 	case h.Magic < 2:
-		return h, invalid("magic is %d; only magic 2 can be written", h.Magic)
+		return invalid("magic is %d; only magic 2 can be written", h.Magic)
 	case v.Client && h.BaseOffset != 0:
-		return h, invalid("the base offset of a batch in %v is %d, it should be 0", v.TopicPartition, h.BaseOffset)
+		return invalid("the base offset of a batch in %v is %d, it should be 0", v.TopicPartition, h.BaseOffset)
 	case v.MaxBatchBytes > 0 && h.SizeInBytes > v.MaxBatchBytes:
-		return h, fmt.Errorf("%w: %d bytes in %v, at most %d are accepted", ErrBatchTooLarge, h.SizeInBytes, v.TopicPartition, v.MaxBatchBytes)
+		return fmt.Errorf("%w: %d bytes in %v, at most %d are accepted", ErrBatchTooLarge, h.SizeInBytes, v.TopicPartition, v.MaxBatchBytes)
 	}
 	if sum := b.crc(2); sum != h.CRC {
-		return h, corrupt(h.BaseOffset, "stored CRC is %d, computed CRC is %d, in %v", h.CRC, sum, v.TopicPartition)
+		return corrupt(h.BaseOffset, "stored CRC is %d, computed CRC is %d, in %v", h.CRC, sum, v.TopicPartition)
 	}
 	if !h.Codec().Valid() {
-		return h, fmt.Errorf("%w: codec id %d in %v", ErrDecompress, int8(h.Codec()), v.TopicPartition)
+		return fmt.Errorf("%w: codec id %d in %v", ErrDecompress, int8(h.Codec()), v.TopicPartition)
 	}
-	return h, nil
+	return nil
 }
 
 // checkBatch is what a client's batch header must satisfy.
@@ -289,8 +297,8 @@ func (in *inspection) rebuilt(target Codec) BuilderOptions {
 // It is cheap enough to be done under the log's lock: no CRC changes (REC-2).
 func (c *Checked) Assign(base Offset, epoch LeaderEpoch) Batch {
 	// As in Kafka the last offset is what is assigned; the two only differ if the count is not delta+1.
-	h := c.Batch.Header()
-	c.Batch.SetBaseOffset(base + Offset(c.Count) - 1 - Offset(h.LastOffsetDelta))
+	delta := int32(binary.BigEndian.Uint32(c.Batch[posLastOffsetDelta:]))
+	c.Batch.SetBaseOffset(base + Offset(c.Count) - 1 - Offset(delta))
 	c.Batch.SetLeaderEpoch(epoch)
 	return c.Batch
 }

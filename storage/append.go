@@ -18,6 +18,41 @@ import (
 // A batch that a producer repeats is not appended again: the info then tells where it is. After any other refusal the
 // log is as it was. When the error is ErrStorage, the batch may or may not be found after a restart.
 func (l *Log) Append(batch []byte, o AppendOptions) (AppendInfo, error) {
+	in := Incoming{Sole: record.Sole{Batch: batch}}
+	if o.Origin.assigns() {
+		var err error
+		if in.Sole, err = record.ParseSole(batch); in.Batch == nil || errors.Is(err, record.ErrInvalidRecord) {
+			return l.nothing(), fmt.Errorf("%w, for %v", err, l.o.TopicPartition)
+		}
+	}
+	info, err := l.Write(&in, o)
+	if err == nil {
+		_, err = l.Settle(info)
+	}
+	return info, err
+}
+
+// Incoming is a batch on its way through the steps of Append: Check, Write and Settle. Only Write decides the order in the log,
+// so a caller with several batches may check the next ones and settle the last ones meanwhile.
+type Incoming struct {
+	record.Sole
+	// early is what Check has found, with err.
+	early *appending
+	err   error
+}
+
+// Check does the validation of a client's batch ahead of Write, which reports the outcome. It takes no lock, and may be left out.
+func (l *Log) Check(in *Incoming) {
+	c := l.config.Load()
+	if _, _, keep := c.codec(); !keep || c.TimestampType == record.LogAppendTime {
+		return // a batch encoded anew would be held until its turn, and times of append would not be in order
+	}
+	in.early = &appending{AppendOptions: AppendOptions{Origin: Client}, nowMs: l.nowMs(), config: c}
+	in.err = l.inspect(in.early, in.Sole)
+}
+
+// Write is Append without the wait for the disk, which is left to Settle.
+func (l *Log) Write(in *Incoming, o AppendOptions) (AppendInfo, error) {
 	defer l.tell()
 	a := appending{AppendOptions: o, nowMs: l.nowMs(), config: l.config.Load()}
 	var err error
@@ -26,10 +61,13 @@ func (l *Log) Append(batch []byte, o AppendOptions) (AppendInfo, error) {
 	}
 	switch {
 	case err != nil:
+	case in.early != nil:
+		a, err = *in.early, in.err
+		a.AppendOptions = o
 	case o.Origin.assigns():
-		err = l.inspect(&a, batch)
+		err = l.inspect(&a, in.Sole)
 	default:
-		err = l.examine(&a, batch)
+		err = l.examine(&a, in.Batch)
 	}
 	if err == nil && len(a.bytes) > a.config.SegmentBytes {
 		err = fmt.Errorf("%w: %d bytes for %v, a segment has %d", ErrRecordListTooLarge, len(a.bytes), l.o.TopicPartition, a.config.SegmentBytes)
@@ -44,13 +82,20 @@ func (l *Log) Append(batch []byte, o AppendOptions) (AppendInfo, error) {
 	if err == nil && !info.Duplicate {
 		l.noteUnit(&a)
 	}
-	// A duplicate too: the first attempt may have been refused because its fsync had to wait.
-	if err == nil && int64(info.LastOffset+1-l.SyncedOffset()) >= a.config.FlushMessages {
-		if err = l.commit(info.LastOffset + 1); errors.Is(err, errUnsaved) {
-			err = nil // the records are durable; what recovery must read until there is room is not the producer's affair
-		}
-	}
 	return info, err
+}
+
+// Settle returns when what Write has written is as durable as FlushMessages asks, and reports whether it waited for the disk.
+// A duplicate waits too: the first attempt may have been refused because its fsync had to wait.
+func (l *Log) Settle(info AppendInfo) (waited bool, err error) {
+	if int64(info.LastOffset+1-l.SyncedOffset()) < l.config.Load().FlushMessages {
+		return false, nil
+	}
+	defer l.tell()
+	if err = l.commit(info.LastOffset + 1); errors.Is(err, errUnsaved) {
+		err = nil // the records are durable; what recovery must read until there is room is not the producer's affair
+	}
+	return true, err
 }
 
 // nothing describes an append of no records.
@@ -77,23 +122,10 @@ type appending struct {
 }
 
 // inspect validates the one batch of a client or coordinator, outside of any lock.
-func (l *Log) inspect(a *appending, b []byte) error {
-	h, err := record.ParseHeader(b)
-	if errors.Is(err, record.ErrShort) || err == nil && h.SizeInBytes > len(b) {
-		return fmt.Errorf("%w: no whole batch in %d bytes for %v", record.ErrInvalidRecord, len(b), l.o.TopicPartition)
-	}
-	if err != nil {
-		return err
-	}
-	if rest := b[h.SizeInBytes:]; len(rest) > 0 {
-		next, err := record.ParseHeader(rest)
-		if err == nil && next.SizeInBytes <= len(rest) {
-			return fmt.Errorf("%w: more than one batch for %v", record.ErrInvalidRecord, l.o.TopicPartition)
-		}
-	}
+func (l *Log) inspect(a *appending, s record.Sole) (err error) {
 	c := a.config
 	codec, level, keep := c.codec()
-	a.checked, err = record.Inspect(record.Batch(b[:h.SizeInBytes:h.SizeInBytes]), record.Validation{
+	a.checked, err = s.Inspect(record.Validation{
 		Client: a.Origin == Client, NowMs: a.nowMs, TimestampType: c.TimestampType,
 		BeforeMaxMs: c.TimestampBeforeMaxMs, AfterMaxMs: c.TimestampAfterMaxMs, Compacted: c.CleanupCompact,
 		TargetCodec: codec, KeepCodec: keep, Level: level,
@@ -106,7 +138,9 @@ func (l *Log) inspect(a *appending, b []byte) error {
 		return err
 	}
 	a.bytes = a.checked.Batch
-	a.header = a.checked.Batch.Header()
+	if a.header = s.Header; a.checked.Rebuilt || a.checked.MaxTimestamp != s.Header.MaxTimestamp || c.TimestampType != s.Header.TimestampType() {
+		a.header = a.checked.Batch.Header() // it is not the one that came any more
+	}
 	a.maxTimestamp, a.logAppendTimeMs, a.count = a.checked.MaxTimestamp, a.checked.LogAppendTimeMs, a.checked.Count
 	return nil
 }
@@ -269,8 +303,12 @@ func (l *Log) writeLocked(a *appending) error {
 	}
 	if a.Origin.assigns() {
 		a.bytes = a.checked.Assign(a.first, a.LeaderEpoch)
+		a.header.LeaderEpoch = a.LeaderEpoch
+		err = s.AppendSole(record.Sole{Batch: a.bytes, Header: a.header}, a.config.IndexIntervalBytes)
+	} else {
+		err = s.Append(a.bytes, a.config.IndexIntervalBytes)
 	}
-	if err := s.Append(a.bytes, a.config.IndexIntervalBytes); err != nil {
+	if err != nil {
 		return l.failUnlessShort("appending", err)
 	}
 	next := a.last + 1

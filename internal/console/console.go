@@ -34,6 +34,8 @@ type Options struct {
 	Profiles bool
 	// MaxConnections is how many are served at a time, while further ones wait; 0: any number.
 	MaxConnections int
+	// RequestTimes are shown among the metrics, if there are any.
+	RequestTimes *RequestTimes
 }
 
 // Start serves the pages about n on l, which it takes over.
@@ -69,6 +71,9 @@ func (s *Server) Close(ctx context.Context) error {
 func Handler(n Node, o Options) http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newMetrics(n))
+	if o.RequestTimes != nil {
+		registry.MustRegister(o.RequestTimes.seconds)
+	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { reply(w, http.StatusOK, health{State: n.State()}) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { ready(w, n) })

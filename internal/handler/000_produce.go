@@ -3,8 +3,8 @@ package handler
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,7 +15,6 @@ import (
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
-	"github.com/samsalog/samsa/storage/producer"
 )
 
 // The version of Produce from which …
@@ -36,26 +35,44 @@ func (h *Handler) produce(ctx context.Context, r *wire.Request) wire.Reply {
 	resp := &produceAnswer{}
 	resp.SetVersion(req.Version)
 	p := produceCall{h: h, r: r, req: req, image: h.deps.Metadata.Image()}
-	p.verifyTxn(ctx)
-	failed := false
-	resp.Topics = slices.Grow(resp.topic[:0], len(req.Topics))
-	for i := range req.Topics {
-		room := resp.partition[:0]
-		if i > 0 {
-			room = nil
+	var one [1]produced
+	batches := p.admit(resp, one[:0])
+	slow := false
+	for i := range batches {
+		if b := &batches[i]; b.err == nil && b.Header.Codec() != record.None && len(b.Batch) >= slowToUnpack {
+			if slow = true; r.Overlaps() {
+				b.part.Check(&b.Incoming)
+			}
 		}
-		t := p.topic(&req.Topics[i], room)
-		for j := range t.Partitions {
-			failed = failed || t.Partitions[j].ErrorCode != 0
-			p.leaderHint(&resp.ProduceResponse, &t.Partitions[j])
-		}
-		resp.Topics = append(resp.Topics, t)
+	}
+	r.AwaitTurn()
+	p.verifyTxn(ctx, batches)
+	for i := range batches {
+		p.write(&batches[i])
+	}
+	r.PassTurn()
+	for i := range batches {
+		slow = p.settle(resp, &batches[i]) || slow
 	}
 	if req.Acks == 0 {
 		// A closed connection is the only way to tell a client that does not listen.
-		return wire.Reply{None: !failed, Close: failed}
+		return wire.Reply{None: !p.failed, Close: p.failed, Slow: slow}
 	}
-	return wire.Reply{Body: &resp.ProduceResponse}
+	return wire.Reply{Body: &resp.ProduceResponse, Slow: slow}
+}
+
+// slowToUnpack is the size from which unpacking a batch takes longer than handing it to another goroutine.
+const slowToUnpack = 8 << 10
+
+// produced is one batch of a request, and what has become of it so far.
+type produced struct {
+	storage.Incoming
+	topic string
+	id    record.UUID
+	part  *replica.Partition
+	out   *kmsg.ProduceResponseTopicPartition
+	info  storage.AppendInfo
+	err   error
 }
 
 // produceAnswer is a response with room for the one partition that most of them are about.
@@ -73,29 +90,42 @@ type produceCall struct {
 	image *metadata.Image
 	// hinted are the leaders whose addresses the answer has already.
 	hinted map[int32]bool
-	// why is what was wrong with the last batch that was refused, for the log.
-	why string
-	txn produceTxn
+	// failed: some batch was refused.
+	failed bool
+	txn    produceTxn
 }
 
-// topic appends to the partitions of a topic; the answers about them go to room, as far as it reaches.
-func (c *produceCall) topic(t *kmsg.ProduceRequestTopic, room []kmsg.ProduceResponseTopicPartition) kmsg.ProduceResponseTopic {
-	out := kmsg.NewProduceResponseTopic()
-	out.Topic, out.TopicID = t.Topic, t.TopicID
-	name, id, unknown := c.resolve(t)
-	out.Partitions = slices.Grow(room, len(t.Partitions))
-	last := newLastNamed(t.Partitions)
-	for i := range t.Partitions {
-		if !last.counts(t.Partitions[i].Partition, i) {
-			continue
+// admit lays out the answer, and adds the batches that are not refused at the door to a list.
+func (c *produceCall) admit(resp *produceAnswer, batches []produced) []produced {
+	resp.Topics = slices.Grow(resp.topic[:0], len(c.req.Topics))
+	room := resp.partition[:0]
+	for i := range c.req.Topics {
+		t, out := &c.req.Topics[i], kmsg.NewProduceResponseTopic()
+		out.Topic, out.TopicID = t.Topic, t.TopicID
+		out.Partitions, room = slices.Grow(room, len(t.Partitions)), nil // it does not move: batches point into it
+		name, id, unknown := c.resolve(t)
+		last := newLastNamed(t.Partitions)
+		for j := range t.Partitions {
+			if p := &t.Partitions[j]; last.counts(p.Partition, j) {
+				out.Partitions = append(out.Partitions, kmsg.NewProduceResponseTopicPartition())
+				b := produced{topic: name, id: id, out: &out.Partitions[len(out.Partitions)-1]}
+				b.out.Partition, b.out.BaseOffset = p.Partition, -1
+				if fault := c.open(&b, p.Records, unknown); fault != nil {
+					c.describe(b.out, fault.text)
+					c.refuse(&b, fault.code, fault.text)
+					continue
+				}
+				batches = append(batches, b)
+			}
 		}
-		p := c.partition(name, id, unknown, &t.Partitions[i])
-		if p.ErrorCode != 0 {
-			c.h.tellRefusal(c.r, refusal{fmt.Sprintf("%s-%d", name, p.Partition), p.ErrorCode, c.why})
-		}
-		out.Partitions = append(out.Partitions, p)
+		resp.Topics = append(resp.Topics, out)
 	}
-	return out
+	return batches
+}
+
+func (c *produceCall) refuse(b *produced, code int16, why string) {
+	b.out.ErrorCode, c.failed = code, true
+	c.h.tellRefusal(c.r, refusal{b.topic + "-" + strconv.Itoa(int(b.out.Partition)), code, why})
 }
 
 // resolve finds a topic by what the version names it with. unknown is the error of partitions that do not exist.
@@ -130,146 +160,59 @@ func newLastNamed(ps []kmsg.ProduceRequestTopicPartition) lastNamed {
 // counts reports whether the partition named at i is not named again further on.
 func (l lastNamed) counts(partition int32, i int) bool { return l == nil || l[partition] == i }
 
-func (c *produceCall) partition(topic string, id record.UUID, unknown int16, p *kmsg.ProduceRequestTopicPartition) kmsg.ProduceResponseTopicPartition {
-	out := kmsg.NewProduceResponseTopicPartition()
-	out.Partition, out.BaseOffset = p.Partition, -1
-	c.why = ""
-	part, err := c.h.hosted(c.image, id, p.Partition)
-	if errors.Is(err, replica.ErrUnknownPartition) {
-		out.ErrorCode = unknown
-		return out
+// open finds the partition and the batch.
+func (c *produceCall) open(b *produced, records []byte, unknown int16) (fault *batchFault) {
+	if b.part, b.err = c.h.hosted(c.image, b.id, b.out.Partition); errors.Is(b.err, replica.ErrUnknownPartition) {
+		return &batchFault{code: unknown}
 	}
-	batch, fault := soleBatch(p.Records, c.r.Version)
-	switch {
+	switch b.Sole, fault = soleBatch(records, c.r.Version); {
 	case fault != nil:
-		out.ErrorCode = fault.code
-		c.describe(&out, fault.text)
-		c.why = fault.text
-		return out
+		return fault
 	case c.req.Acks < -1 || c.req.Acks > 1:
-		out.ErrorCode = kerr.InvalidRequiredAcks.Code
-		return out
+		return &batchFault{code: kerr.InvalidRequiredAcks.Code}
 	case c.h.deps.ReadOnly:
 		e := controller.ReadOnly()
-		out.ErrorCode = e.Code.Code
-		c.describe(&out, e.Message)
-		return out
-	case internalTopic(topic) && c.r.ClientID != adminClientID:
-		out.ErrorCode = kerr.InvalidTopicException.Code
-		return out
+		return &batchFault{e.Code.Code, e.Message}
+	case internalTopic(b.topic) && c.r.ClientID != adminClientID:
+		return &batchFault{code: kerr.InvalidTopicException.Code}
 	}
-	if err == nil {
-		err = c.txn.refused
-	}
-	if err == nil {
-		err = c.append(part, batch, &out)
-	}
-	if err != nil {
-		c.fail(&out, part, err)
-		if errors.Is(err, replica.ErrNotLeader) {
-			leader, epoch := presentLeader(c.image, part, id, p.Partition)
-			out.CurrentLeader.LeaderID, out.CurrentLeader.LeaderEpoch = leader, int32(epoch)
-		}
-	}
-	return out
-}
-
-func (c *produceCall) append(part *replica.Partition, batch record.Batch, out *kmsg.ProduceResponseTopicPartition) error {
-	o := storage.AppendOptions{Origin: storage.Client}
-	if batch.Header().IsTransactional() {
-		var err error
-		if o.VerificationGuard, err = c.guard(partitionKey{part.TopicID(), part.TopicPartition().Partition}); err != nil {
-			return err
-		}
-	}
-	if c.req.Acks == -1 {
-		if err := part.CheckInSync(); err != nil {
-			return err
-		}
-	}
-	info, err := part.Append(batch, o)
-	if err != nil {
-		return err
-	}
-	out.BaseOffset = int64(info.FirstOffset)
-	out.LogAppendTime = info.LogAppendTimeMs
-	out.LogStartOffset = int64(info.LogStartOffset)
 	return nil
 }
 
-// fail fills in an error. The log start goes with the errors that the log itself found, so that an
-// idempotent producer can tell lost from expired records (KIP-360).
-func (c *produceCall) fail(out *kmsg.ProduceResponseTopicPartition, part *replica.Partition, err error) {
-	out.ErrorCode, c.why = produceCode(err), err.Error()
-	if errors.Is(err, errNotAdded) {
-		c.describe(out, errNotAdded.Error())
+// write gives a batch its place in the log.
+func (c *produceCall) write(b *produced) {
+	o := storage.AppendOptions{Origin: storage.Client}
+	if b.err == nil {
+		b.err = c.txn.refused
 	}
-	var re *record.RecordsError
-	if errors.As(err, &re) && len(re.Records) > 0 {
-		c.describe(out, re.Message)
-		if c.r.Version >= produceErrorText {
-			for _, bad := range re.Records {
-				e := kmsg.NewProduceResponseTopicPartitionErrorRecord()
-				e.RelativeOffset = bad.Index
-				if bad.Message != "" {
-					e.ErrorMessage = &bad.Message
-				}
-				out.ErrorRecords = append(out.ErrorRecords, e)
-			}
-		}
+	if b.err == nil && b.Header.IsTransactional() {
+		o.VerificationGuard, b.err = c.guard(partitionKey{b.id, b.out.Partition})
 	}
-	if part != nil && part.Log() != nil && foundByLog(err) {
-		out.LogStartOffset = int64(part.Log().LogStartOffset())
+	if b.err == nil && c.req.Acks == -1 {
+		b.err = b.part.CheckInSync()
 	}
-	if out.ErrorCode == kerr.UnknownServerError.Code || out.ErrorCode == kerr.KafkaStorageError.Code {
-		c.h.deps.Logger.Warn("produce failed", "client", c.r.Client.Addr, "client_id", c.r.ClientID, "partition", out.Partition, "err", err)
+	if b.err == nil {
+		b.info, b.err = b.part.Write(&b.Incoming, o)
 	}
 }
 
-func (c *produceCall) describe(out *kmsg.ProduceResponseTopicPartition, text string) {
-	if text != "" && c.r.Version >= produceErrorText {
-		out.ErrorMessage = &text
+// settle answers for a batch once it may be acknowledged, and reports whether that was a wait.
+func (c *produceCall) settle(resp *produceAnswer, b *produced) (waited bool) {
+	if b.err == nil {
+		waited, b.err = b.part.Settle(b.info)
 	}
-}
-
-// produceCode is the code of an error in the words of Produce.
-func produceCode(err error) int16 {
-	if errors.Is(err, errNoTransactionalID) {
-		return kerr.TransactionalIDAuthorizationFailed.Code
+	if b.err == nil {
+		b.out.BaseOffset, b.out.LogAppendTime, b.out.LogStartOffset = int64(b.info.FirstOffset), b.info.LogAppendTimeMs, int64(b.info.LogStartOffset)
+		return waited
 	}
-	return code(err)
-}
-
-// foundByLog reports whether an error was found by validation or by the producer's state, not before.
-func foundByLog(err error) bool {
-	for _, e := range []error{
-		record.ErrInvalidRecord, record.ErrInvalidTimestamp, record.ErrDecompress, record.ErrUnsupportedCodec,
-		producer.ErrOutOfOrderSequence, producer.ErrInvalidProducerEpoch, producer.ErrInvalidTxnState,
-	} {
-		if errors.Is(err, e) {
-			return true
-		}
+	c.refuse(b, produceCode(b.err), b.err.Error())
+	c.fail(b.out, b.part, b.err)
+	if errors.Is(b.err, replica.ErrNotLeader) {
+		leader, epoch := presentLeader(c.image, b.part, b.id, b.out.Partition)
+		b.out.CurrentLeader.LeaderID, b.out.CurrentLeader.LeaderEpoch = leader, int32(epoch)
+		c.leaderHint(&resp.ProduceResponse, b.out)
 	}
-	return false
-}
-
-// leaderHint tells newer clients where the leader is.
-func (c *produceCall) leaderHint(resp *kmsg.ProduceResponse, p *kmsg.ProduceResponseTopicPartition) {
-	if c.r.Version < produceLeaderHint || p.CurrentLeader.LeaderID < 0 || c.hinted[p.CurrentLeader.LeaderID] {
-		return
-	}
-	b := c.image.Brokers[p.CurrentLeader.LeaderID]
-	host, port, ok := endpoint(b, c.r.Listener.Name)
-	if !ok {
-		return
-	}
-	n := kmsg.NewProduceResponseBroker()
-	n.NodeID, n.Host, n.Port, n.Rack = p.CurrentLeader.LeaderID, host, port, b.Rack
-	resp.Brokers = append(resp.Brokers, n)
-	if c.hinted == nil {
-		c.hinted = map[int32]bool{}
-	}
-	c.hinted[n.NodeID] = true
+	return waited
 }
 
 // batchFault is what is wrong with the shape of a partition's records.
@@ -278,29 +221,21 @@ type batchFault struct {
 	text string
 }
 
-// soleBatch returns the one batch that a partition of a Produce may carry (ProduceRequest.validateRecords).
-// A cut batch behind it is dropped, as Kafka does. Null records, which Kafka never answers, are refused.
-func soleBatch(records []byte, version int16) (record.Batch, *batchFault) {
-	s := record.NewScanner(records)
-	if !s.Next() {
-		if err := s.Err(); err != nil {
-			return nil, &batchFault{kerr.CorruptMessage.Code, err.Error()}
-		}
-		return nil, &batchFault{code: kerr.InvalidRecord.Code}
-	}
-	b := s.Batch()
-	head := b.Header()
+// soleBatch is record.ParseSole with the rules of a version of Produce, in Kafka's order. Null records, which Kafka never
+// answers, are refused.
+func soleBatch(records []byte, version int16) (record.Sole, *batchFault) {
+	s, err := record.ParseSole(records)
 	switch {
-	case head.Magic != 2:
-		return nil, &batchFault{code: kerr.InvalidRecord.Code}
-	case version < produceZstd && head.Codec() == record.Zstd:
-		return nil, &batchFault{code: kerr.UnsupportedCompressionType.Code}
-	case version < produceZstd && head.Codec() > record.Zstd:
-		return nil, &batchFault{code: kerr.UnknownServerError.Code}
-	case s.Next():
-		return nil, &batchFault{code: kerr.InvalidRecord.Code}
-	case s.Err() != nil:
-		return nil, &batchFault{kerr.CorruptMessage.Code, s.Err().Error()}
+	case s.Batch != nil && s.Header.Magic != 2:
+		return s, &batchFault{code: kerr.InvalidRecord.Code}
+	case version < produceZstd && s.Header.Codec() == record.Zstd:
+		return s, &batchFault{code: kerr.UnsupportedCompressionType.Code}
+	case version < produceZstd && s.Header.Codec() > record.Zstd:
+		return s, &batchFault{code: kerr.UnknownServerError.Code}
+	case err == nil:
+		return s, nil
+	case errors.Is(err, record.ErrInvalidRecord):
+		return s, &batchFault{code: kerr.InvalidRecord.Code}
 	}
-	return b, nil
+	return s, &batchFault{kerr.CorruptMessage.Code, err.Error()}
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/txn"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/producer"
@@ -46,32 +46,25 @@ type txnCheck struct {
 }
 
 // verifyTxn asks the transaction coordinator, once for the request, about the partitions on which a transaction begins.
-func (c *produceCall) verifyTxn(ctx context.Context) {
+func (c *produceCall) verifyTxn(ctx context.Context, batches []produced) {
 	if c.req.TransactionID == nil {
 		return
 	}
 	v := txn.Verification{TransactionalID: *c.req.TransactionID, ProducerID: record.NoProducerID, Add: c.r.Version >= produceAdds}
 	var asked []partitionKey
-	for i := range c.req.Topics {
-		t := &c.req.Topics[i]
-		name, id, _ := c.resolve(t)
-		last := newLastNamed(t.Partitions)
-		for j := range t.Partitions {
-			b, ok := c.transactionalBatch(id, &t.Partitions[j])
-			if !ok || !last.counts(t.Partitions[j].Partition, j) {
-				continue
-			}
-			head := b.Header()
-			if v.ProducerID != record.NoProducerID && v.ProducerID != head.ProducerID {
-				c.txn.refused = errUnknownTransactionalID
-				return
-			}
-			v.ProducerID, v.ProducerEpoch = head.ProducerID, head.ProducerEpoch
-			key := partitionKey{id, t.Partitions[j].Partition}
-			if c.startVerification(key, &head) {
-				asked = append(asked, key)
-				v.Partitions = append(v.Partitions, record.TopicPartition{Topic: name, Partition: key.partition})
-			}
+	for i := range batches {
+		b := &batches[i]
+		if !b.Header.IsTransactional() || b.err != nil || b.part.CheckLeads() != nil {
+			continue
+		}
+		if v.ProducerID != record.NoProducerID && v.ProducerID != b.Header.ProducerID {
+			c.txn.refused = errUnknownTransactionalID
+			return
+		}
+		v.ProducerID, v.ProducerEpoch = b.Header.ProducerID, b.Header.ProducerEpoch
+		if key := (partitionKey{b.id, b.out.Partition}); c.startVerification(key, b.part, &b.Header) {
+			asked = append(asked, key)
+			v.Partitions = append(v.Partitions, b.part.TopicPartition())
 		}
 	}
 	if len(asked) == 0 {
@@ -84,23 +77,8 @@ func (c *produceCall) verifyTxn(ctx context.Context) {
 	}
 }
 
-// transactionalBatch returns the batch for a partition if it belongs to a transaction. One that will be
-// refused anyway is none.
-func (c *produceCall) transactionalBatch(id record.UUID, p *kmsg.ProduceRequestTopicPartition) (record.Batch, bool) {
-	b, fault := soleBatch(p.Records, c.r.Version)
-	if fault != nil || !b.Header().IsTransactional() {
-		return nil, false
-	}
-	part, err := c.h.hosted(c.image, id, p.Partition)
-	return b, err == nil && part.CheckLeads() == nil
-}
-
 // startVerification takes a guard for a partition and reports whether the coordinator must be asked about it.
-func (c *produceCall) startVerification(key partitionKey, head *record.Header) bool {
-	part, err := c.h.hosted(c.image, key.topic, key.partition)
-	if err != nil {
-		return false
-	}
+func (c *produceCall) startVerification(key partitionKey, part *replica.Partition, head *record.Header) bool {
 	guard := part.Log().StartVerification(head.ProducerID, head.BaseSequence, head.ProducerEpoch, c.r.Version >= produceAdds)
 	if guard == producer.NoGuard {
 		return false

@@ -65,7 +65,7 @@ func (p *Partition) become(node int32, m *metadata.Partition) error {
 	}
 	p.role.Store(r)
 	if r.leads && p.log != nil && len(r.isr) == 1 {
-		p.advanceHighWatermark()
+		p.advanceHighWatermark(p.log.LogEndOffset())
 	}
 	if old != nil && (old.epoch != r.epoch || old.leads != r.leads) {
 		p.watch.changed()
@@ -113,23 +113,56 @@ func (p *Partition) Append(batch []byte, o storage.AppendOptions) (storage.Appen
 	}
 	o.LeaderEpoch = r.epoch
 	info, err := log.Append(batch, o)
-	if err != nil || info.Duplicate {
-		return info, err
+	if err == nil {
+		p.publish(info)
 	}
-	if len(r.isr) == 1 {
-		stable := p.advanceHighWatermark()
-		p.watch.advanced(int64(info.SizeInBytes), stable)
-	}
-	return info, nil
+	return info, err
 }
 
-// advanceHighWatermark moves the high watermark to the log end, which is right for the only replica in
-// sync, and reports whether the last stable offset moved with it.
-func (p *Partition) advanceHighWatermark() (stableMoved bool) {
+// Check, Write and Settle are Append in the steps of storage.Incoming.
+func (p *Partition) Check(in *storage.Incoming) {
+	if p.log != nil {
+		p.log.Check(in)
+	}
+}
+
+// Write gives a batch its place in the log. Readers see it after Settle.
+func (p *Partition) Write(in *storage.Incoming, o storage.AppendOptions) (storage.AppendInfo, error) {
+	log, r, err := p.leading()
+	if err != nil {
+		return storage.AppendInfo{}, err
+	}
+	o.LeaderEpoch = r.epoch
+	return log.Write(in, o)
+}
+
+// Settle returns when what was written may be acknowledged, and reports whether it had to wait for that.
+func (p *Partition) Settle(info storage.AppendInfo) (waited bool, err error) {
+	if waited, err = p.log.Settle(info); err == nil {
+		p.publish(info)
+	}
+	return waited, err
+}
+
+// publish lets readers see a batch if this node is the only in-sync replica.
+func (p *Partition) publish(info storage.AppendInfo) {
+	if len(p.role.Load().isr) != 1 {
+		return
+	}
+	to := p.log.LogEndOffset()
+	if to > info.LastOffset+1 && p.log.Config().FlushMessages == 1 {
+		to = max(info.LastOffset+1, p.log.SyncedOffset()) // those after it still wait for the disk
+	}
+	p.watch.advanced(int64(info.SizeInBytes), p.advanceHighWatermark(to))
+}
+
+// advanceHighWatermark moves the high watermark up to an offset, which the only replica in
+// sync may do, and reports whether the last stable offset moved with it.
+func (p *Partition) advanceHighWatermark(to record.Offset) (stableMoved bool) {
 	p.advance.Lock()
 	defer p.advance.Unlock()
 	before := p.log.LastStableOffset()
-	p.log.SetHighWatermark(p.log.LogEndOffset())
+	p.log.SetHighWatermark(to)
 	return p.log.LastStableOffset() != before
 }
 

@@ -19,6 +19,14 @@ var classes = [...]int{1 << 10, 16 << 10, 64<<10 + around, 256<<10 + around, 1<<
 type buffer struct {
 	b     []byte // whole length, one of classes; longer when class is -1
 	class int    // index into classes; -1: not pooled
+	// sharers is how many hold it besides one; the last to put it back frees it.
+	sharers atomic.Int32
+}
+
+// share adds a holder, who has to put it back too.
+func (b *buffer) share() *buffer {
+	b.sharers.Add(1)
+	return b
 }
 
 // buffers pools byte slices by size class. The zero value is ready.
@@ -56,9 +64,10 @@ func (p *buffers) lend(n int) {
 
 // put takes a buffer back; nothing may refer to its bytes any more. nil is ignored.
 func (p *buffers) put(b *buffer) {
-	if b == nil {
+	if b == nil || b.sharers.Add(-1) >= 0 {
 		return
 	}
+	b.sharers.Store(0)
 	p.lent.Add(-int64(len(b.b)))
 	if b.class >= 0 {
 		p.pools[b.class].Put(b)

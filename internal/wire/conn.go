@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,6 +30,11 @@ type conn struct {
 	// request is the one that is handled, produce its body if it is a Produce.
 	request Request
 	produce kmsg.ProduceRequest
+	// underWay are the requests that overlap, the oldest first; slow is above zero while that pays, and is theirs too.
+	underWay []*overlapping
+	slow     atomic.Int32
+	// broken is set by one of them that ends the connection.
+	broken atomic.Bool
 }
 
 func newConn(s *Server, nc net.Conn, info *Listener) *conn {
@@ -64,7 +70,8 @@ func (c *conn) tune() {
 func (c *conn) serve() {
 	defer c.s.release(c)
 	defer c.close()
-	defer c.contain()
+	defer c.contain(&c.clientID)
+	defer c.drain(0)
 	c.tune()
 	for {
 		frame, err := c.in.next()
@@ -72,7 +79,7 @@ func (c *conn) serve() {
 			c.ended(err)
 			return
 		}
-		if !c.one(frame, time.Now()) {
+		if !c.one(frame, time.Now()) || c.s.base.Err() != nil || c.broken.Load() {
 			return
 		}
 	}
@@ -142,6 +149,10 @@ func (c *conn) one(frame []byte, now time.Time) bool {
 		c.refuse("frame", "request refused, connection closed", "reason", err)
 		return false
 	}
+	overlap := c.mayOverlap(h.key)
+	if !overlap {
+		c.drain(0)
+	}
 	lo, hi, served := c.s.o.Handler.Range(c.listener, h.key)
 	within := served && h.version >= lo && h.version <= hi
 	body, err := h.parseRest(frame, c.s.schemas.flexible(h.key, h.version), c.clientID)
@@ -170,8 +181,13 @@ func (c *conn) one(frame []byte, now time.Time) bool {
 		Client: &c.client, Listener: c.listener, Body: req, Received: now, conn: c,
 	}
 	handle := c.handle
-	if grown {
+	switch {
+	case grown:
+		c.drain(0)
 		handle = c.outgrown
+	case overlap:
+		c.overlap(len(frame))
+		return true
 	}
 	ok := c.answer(&c.request, len(frame), handle)
 	c.request.Body = nil
@@ -193,8 +209,12 @@ func (c *conn) requestFor(key int16) kmsg.Request {
 
 // answer has a request handled and sends the reply.
 func (c *conn) answer(r *Request, size int, handle func(*Request) Reply) bool {
+	begun := c.since(r)
 	reply := handle(r)
 	defer releaseAll(reply.Pieces)
+	r.awaitWire()
+	c.noteSlow(reply.Slow)
+	handled := c.since(r)
 	sent, err := 0, error(nil)
 	if !reply.Close {
 		sent, err = c.out.reply(r, reply)
@@ -208,9 +228,20 @@ func (c *conn) answer(r *Request, size int, handle func(*Request) Reply) bool {
 		return false
 	}
 	if c.s.o.Observe != nil {
-		c.s.o.Observe(Observation{Key: r.Key, Version: r.Version, Listener: r.Listener, Took: time.Since(r.Received), RequestBytes: size, ReplyBytes: sent})
+		c.s.o.Observe(Observation{
+			Key: r.Key, Version: r.Version, Listener: r.Listener, RequestBytes: size, ReplyBytes: sent,
+			Queued: begun, Handled: handled - begun - r.waited, Waited: r.waited, Sent: c.since(r) - handled,
+		})
 	}
-	return c.s.base.Err() == nil
+	return true
+}
+
+// since is the age of a request, if anybody observes it.
+func (c *conn) since(r *Request) time.Duration {
+	if c.s.o.Observe == nil {
+		return 0
+	}
+	return time.Since(r.Received)
 }
 
 // handle calls the Handler. A panic there is a bug of ours: it costs this request a server error, and neither its
@@ -235,10 +266,10 @@ func (c *conn) outgrown(r *Request) Reply {
 
 // contain ends the connection, and nothing else, at a panic outside of the Handler (WIRE-7). What was pending is not sent:
 // it may be half a frame.
-func (c *conn) contain() {
+func (c *conn) contain(clientID *string) {
 	if p := recover(); p != nil {
 		c.out.close()
-		c.refuse("panic", "bug: a connection could not be served, connection closed", "client_id", clip(c.clientID),
+		c.refuse("panic", "bug: a connection could not be served, connection closed", "client_id", clip(*clientID),
 			"panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 	}
 }
@@ -279,4 +310,10 @@ func clip(s string) string {
 	return s
 }
 
-func (c *conn) flush() error { return c.out.flush() }
+// flush sends the replies that are held back; requests that overlap send theirs themselves.
+func (c *conn) flush() error {
+	if c.overlaps() {
+		return nil
+	}
+	return c.out.flush()
+}

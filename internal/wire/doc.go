@@ -16,7 +16,8 @@
 //
 //   - WIRE-1: replies of a connection leave in the order of its requests, each exactly once, whole or followed by
 //     the end of the connection.
-//   - WIRE-2: one request of a connection is handled at a time; the next is not even decoded before.
+//   - WIRE-2: requests of a connection take effect in their order. They are handled one at a time, except for slow Produce
+//     requests: up to five of those overlap, and take turns for what must be in order (overlap.go).
 //   - WIRE-3: no memory is taken by a claimed size: a buffer is at most four times what has arrived and 8 KiB (16 KiB
 //     at least), an array has at least as many bytes left in the frame as it claims elements.
 //     Between requests all connections together keep at most 16 MiB besides the smallest buffer of each.
@@ -31,7 +32,8 @@
 //
 // # Concurrency
 //
-// One goroutine per connection reads, decodes, calls the Handler and writes. While a request is parked in
+// One goroutine per connection reads, decodes, calls the Handler and writes; requests that overlap have one each
+// for the last two, and the connection waits for them. While a request is parked in
 // Request.Wait a second goroutine may read ahead to learn that the client has gone; it is stopped and waited for
 // before Wait returns. Server.mu guards the sets of listeners and connections and is never held across I/O.
 //

@@ -128,6 +128,9 @@ func (in *inbound) pipelined() bool {
 // to a buffer up to four times its size.
 func (in *inbound) makeRoom(need int) {
 	have := in.w - in.r
+	if in.buf != nil && in.buf.sharers.Load() > 0 && (have == 0 || need > len(in.buf.b)-in.r) {
+		in.swap(len(in.buf.b)) // frames before r are in use (WIRE-4)
+	}
 	switch {
 	case in.buf == nil:
 		in.buf = in.c.s.pools.get(classes[0])

@@ -3,6 +3,8 @@ package wire
 import (
 	"log/slog"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Defaults of Limits, as Apache Kafka 4.4 has them.
@@ -21,7 +23,7 @@ type Options struct {
 	Limits Limits
 	Send   Send
 	// Observe is told of every request that was answered, after its reply was handed to the socket's buffer.
-	// It runs on the connection's goroutine and must be quick. nil is allowed.
+	// It holds up the connection and must be quick. nil is allowed.
 	Observe func(Observation)
 	// Gone is told of every client whose connection has ended, after its last request was answered. It runs on the
 	// connection's goroutine and must be quick. nil is allowed.
@@ -100,8 +102,12 @@ func (s Send) withDefaults() Send {
 type Observation struct {
 	Key, Version int16
 	Listener     *Listener
-	// Took is the time from the request's last byte to its reply, parked time included.
-	Took time.Duration
+	// The stages from the request's last byte to its reply. Queued: until the Handler has it, decoding included. Handled: in the
+	// Handler. Waited: in Request.Wait, or for earlier requests of the connection. Sent: encoding and writing.
+	Queued, Handled, Waited, Sent time.Duration
 	// RequestBytes and ReplyBytes are frame sizes without their prefixes; ReplyBytes is 0 when nothing was sent.
 	RequestBytes, ReplyBytes int
 }
+
+// API is the name of the API.
+func (o Observation) API() string { return kmsg.NameForKey(o.Key) }

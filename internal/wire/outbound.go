@@ -80,13 +80,13 @@ func (o *outbound) reply(r *Request, reply Reply) (int, error) {
 			return 0, errReplyText
 		}
 		o.b = b
-		return o.end(at, 0)
+		return o.end(r, at, 0)
 	}
 	body := 0
 	for i := range reply.Pieces {
 		body += len(reply.Pieces[i].Bytes) + reply.Pieces[i].Region.Length
 	}
-	n, err := o.end(at, body)
+	n, err := o.end(r, at, body)
 	if err != nil {
 		return 0, err
 	}
@@ -117,14 +117,14 @@ func (o *outbound) begin(r *Request) int {
 
 // end fills in the size of the frame begun at at, of which rest bytes are still to come, and flushes unless more
 // requests wait.
-func (o *outbound) end(at, rest int) (int, error) {
+func (o *outbound) end(r *Request, at, rest int) (int, error) {
 	size := len(o.b) - at - sizeBytes + rest
 	if size > math.MaxInt32 {
 		return 0, errReplySize
 	}
 	binary.BigEndian.PutUint32(o.b[at:], uint32(size))
 	o.last = min(len(o.b)-at, chunkBytes)
-	if rest > 0 || len(o.b) < coalesceBytes && o.c.in.pipelined() && time.Since(o.since) < coalesceFor {
+	if rest > 0 || len(o.b) < coalesceBytes && !r.Overlaps() && o.c.in.pipelined() && time.Since(o.since) < coalesceFor {
 		return size, nil
 	}
 	return size, o.flush()

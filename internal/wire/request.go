@@ -41,7 +41,11 @@ type Request struct {
 	Body     kmsg.Request
 	Received time.Time
 	conn     *conn
+	overlap  *overlapping
+	waited   time.Duration
 }
+
+func (r *Request) waitedSince(t time.Time) { r.waited += time.Since(t) }
 
 // Complain logs something about the client of the request, unless the same kind was logged about it a moment ago. kind
 // must come from a small set.
@@ -63,6 +67,9 @@ type Reply struct {
 	None bool
 	// Close closes the connection without an answer.
 	Close bool
+	// Slow says that a Produce computed or waited for long, so that the connection's next ones should overlap. A Handler that
+	// sets it must call Request.AwaitTurn in every Produce.
+	Slow bool
 }
 
 // Piece is a part of an encoded body: bytes, then the region's bytes.
@@ -72,7 +79,7 @@ type Piece struct {
 }
 
 // Handler answers requests. Handle is called for one request of a connection at a time, from the
-// connection's own goroutine; it may block (long polls, joins) in Request.Wait. ctx ends when the client
+// connection's own goroutine (but see Reply.Slow); it may block (long polls, joins) in Request.Wait. ctx ends when the client
 // goes away while the request waits, or when the server stops.
 type Handler interface {
 	// Range returns the versions of key served on the listener; ok is false for a key that is not served.

@@ -25,7 +25,8 @@ func (r *Request) Wait(ctx context.Context, done <-chan struct{}, timeout time.D
 	if timeout <= 0 || ctx.Err() != nil {
 		return false
 	}
-	if r.conn == nil {
+	defer r.waitedSince(time.Now())
+	if r.conn == nil || r.Overlaps() {
 		return waitFor(ctx, done, timeout) == woken
 	}
 	r.conn.in.unreserve() // what it waits for may be another large request

@@ -14,6 +14,15 @@ import (
 // (vfs.IsShortage) nothing has changed and the segment can be appended to again; after any other error it must not be:
 // what was written lies behind Size.
 func (s *Segment) Append(b []byte, interval int) error {
+	return s.append(b, interval, record.ParseHeader)
+}
+
+// AppendSole is Append for one batch whose header is known.
+func (s *Segment) AppendSole(b record.Sole, interval int) error {
+	return s.append(b.Batch, interval, func([]byte) (record.Header, error) { return b.Header, nil })
+}
+
+func (s *Segment) append(b []byte, interval int, header func([]byte) (record.Header, error)) error {
 	pos := s.size.Load()
 	if pos+int64(len(b)) > MaxSize {
 		return fmt.Errorf("%s: %d bytes do not fit behind %d", s.Path(), len(b), pos)
@@ -22,7 +31,7 @@ func (s *Segment) Append(b []byte, interval int) error {
 		return err
 	}
 	for rest := b; len(rest) > 0; {
-		h, err := record.ParseHeader(rest)
+		h, err := header(rest)
 		if err != nil {
 			return err
 		}
