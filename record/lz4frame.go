@@ -198,7 +198,7 @@ func (r *lz4Reader) next() error {
 	}
 	word := binary.LittleEndian.Uint32(r.src)
 	r.src = r.src[4:]
-	if word == 0 {
+	if word&^lz4RawBlock == 0 { // Kafka takes an empty stored block for the end, too
 		r.done = true
 		return io.EOF
 	}

@@ -102,3 +102,13 @@ func BenchmarkLZ4Of4MiBBlocks(b *testing.B) {
 		r.Close()
 	}
 }
+
+// Java consumers do not see what follows an empty stored block, so it must not count here.
+func TestLZ4EndsAtAnEmptyStoredBlock(t *testing.T) {
+	const begin = "\x04\x22\x4d\x18\x60\x40\x82" + "\x01\x00\x00\x80a" + "\x00\x00\x00\x80"
+	for _, rest := range []string{"", "\x01\x00\x00\x80b" + "\x00\x00\x00\x00"} {
+		if got, err := unpackLZ4([]byte(begin + rest)); err != nil || string(got) != "a" {
+			t.Errorf("before %q: %q, %v", rest, got, err)
+		}
+	}
+}

@@ -24,7 +24,7 @@ func Link(fsys FS, from, to string) error {
 		return fmt.Errorf("%w: %s", ErrNoLink, to)
 	}
 	err := l.Link(from, to)
-	if errors.Is(err, syscall.EXDEV) || errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EMLINK) || errors.Is(err, errors.ErrUnsupported) {
+	if errors.Is(err, syscall.EXDEV) || errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.EMLINK) || errors.Is(err, errors.ErrUnsupported) || hostNoLink(err) {
 		return fmt.Errorf("%w: %w", ErrNoLink, err)
 	}
 	return err

@@ -31,6 +31,8 @@ func lockFile(name string, flag int, kind uint32) (io.Closer, error) {
 	_ = f.Close()
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) || errors.Is(err, windows.ERROR_IO_PENDING) {
 		err = ErrLocked
+	} else if unsupported(err) || errors.Is(err, windows.ERROR_INVALID_FUNCTION) {
+		err = noLocks{err}
 	}
 	return nil, &fs.PathError{Op: "lock", Path: name, Err: err}
 }

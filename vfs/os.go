@@ -21,7 +21,7 @@ type osFile struct{ *os.File }
 var _ OS = osFile{}
 
 func (osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
-	f, err := os.OpenFile(name, flag, perm)
+	f, err := hostOpen(name, flag, perm)
 	if err != nil {
 		return nil, err
 	}
@@ -87,5 +87,8 @@ func (osFS) SyncDir(dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	if err = d.Sync(); unsupported(err) { // shares and some FUSE file systems: nothing has failed, and nothing more can be done
+		err = nil
+	}
+	return errors.Join(err, d.Close())
 }

@@ -2,7 +2,19 @@
 
 package vfs
 
-import "golang.org/x/sys/unix"
+import (
+	"io/fs"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+func hostOpen(name string, flag int, perm fs.FileMode) (*os.File, error) {
+	return os.OpenFile(name, flag, perm)
+}
+
+func hostBusy(error) bool   { return false }
+func hostNoLink(error) bool { return false }
 
 // diskUsage reports the size of path's file system and what an ordinary user may still fill.
 func diskUsage(path string) (total, usable uint64, err error) {
@@ -10,6 +22,6 @@ func diskUsage(path string) (total, usable uint64, err error) {
 	if err := unix.Statfs(path, &st); err != nil {
 		return 0, 0, err
 	}
-	block := uint64(st.Bsize) //nolint:unconvert // the field is int64 on linux and uint32 on darwin
+	block := blockBytes(&st)
 	return st.Blocks * block, st.Bavail * block, nil
 }

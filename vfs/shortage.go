@@ -48,7 +48,7 @@ type patientFS struct {
 }
 
 // Patient returns the pool's file system for other uses, such as checkpoints and directories: where it is short of a
-// descriptor, idle files of the pool are closed.
+// descriptor, or an open file is in the way of a rename, idle files of the pool are closed.
 func (h *Handles) Patient() FS { return patientFS{h.fs, h} }
 
 func (p patientFS) OpenFile(name string, flag int, perm fs.FileMode) (f File, err error) {

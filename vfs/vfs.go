@@ -30,7 +30,8 @@ type FS interface {
 	// Chtimes sets a file's modification time (segment rewrites keep it).
 	Chtimes(name string, modTime time.Time) error
 	// Lock takes an exclusive whole-file lock on name, creating it, of the kind that excludes a running
-	// Apache Kafka (POSIX record lock), without waiting. ErrLocked when somebody else holds it.
+	// Apache Kafka (POSIX record lock), without waiting. ErrLocked when somebody else holds it,
+	// errors.ErrUnsupported where the file system cannot lock.
 	// Closing the result releases the lock and leaves the file.
 	Lock(name string) (io.Closer, error)
 	// Usage returns the size of the file system that holds path and what is free to use, in bytes.

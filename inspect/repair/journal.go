@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -46,6 +47,12 @@ type op struct {
 	ModTime int64 `json:"modTime,omitempty"`
 	// Why is for people.
 	Why string `json:"why,omitempty"`
+}
+
+// spelt returns o with its paths packed for JSON, or unpacked.
+func (o op) spelt(spell func(string) string) op {
+	o.Root, o.Path, o.To, o.Saved, o.Staged = spell(o.Root), spell(o.Path), spell(o.To), spell(o.Saved), spell(o.Staged)
+	return o
 }
 
 type span struct {
@@ -119,7 +126,7 @@ func rootOf(fsys vfs.FS, path string) (string, error) {
 	case !whole || json.Unmarshal(line, &o) != nil:
 		return "", nil
 	case o.Root != "":
-		return o.Root, nil
+		return pathtext.Unpack(o.Root), nil
 	}
 	return absolute(filepath.Dir(path)), nil
 }
@@ -189,6 +196,7 @@ func (j *journal) load() ([]op, error) {
 		if !whole || json.Unmarshal(line, &o) != nil {
 			break
 		}
+		o = o.spelt(pathtext.Unpack)
 		for _, path := range []string{o.Path, o.To, o.Saved, o.Staged} {
 			if path != "" && !filepath.IsLocal(path) {
 				return nil, fmt.Errorf("line %d leads out of the directory", len(ops)+1)
@@ -216,7 +224,7 @@ const maxJournal = 256 << 20
 // write makes a line durable.
 func (j *journal) write(o op) error {
 	o.In = j.elsewhere
-	b, err := json.Marshal(o)
+	b, err := json.Marshal(o.spelt(pathtext.Pack))
 	if err != nil {
 		return err
 	}

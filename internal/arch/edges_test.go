@@ -10,6 +10,14 @@ func edges() []edge {
 		// record and vfs import nothing of ours.
 		{"vfs/overlay", "vfs", "the two file systems it is made of"},
 
+		// Paths that are not UTF-8.
+		{"vfs/overlay", "internal/pathtext", "paths in the journal"},
+		{"storage/logdir", "internal/pathtext", "a directory as clients were told of it"},
+		{"inspect/repair", "internal/pathtext", "paths in the journal"},
+		{"internal/adopt/savepoint", "internal/pathtext", "paths in the manifest"},
+		{"internal/console", "internal/pathtext", "paths in labels"},
+		{"internal/handler", "internal/pathtext", "paths in replies"},
+
 		// engine
 		{"storage/checkpoint", "record", "offsets and ids in text files"},
 		{"storage/checkpoint", "vfs", "files"},

@@ -11,6 +11,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/samsalog/samsa/internal/pathtext"
 )
 
 // Bounds of what a peer can hold up; a page is a few kilobytes.
@@ -91,7 +93,11 @@ type health struct {
 }
 
 func ready(w http.ResponseWriter, n Node) {
-	h := health{State: n.State(), Dirs: n.Loading()}
+	h := health{State: n.State()}
+	for _, d := range n.Loading() {
+		d.Path = pathtext.Show(d.Path)
+		h.Dirs = append(h.Dirs, d)
+	}
 	code := http.StatusServiceUnavailable
 	if h.State == Serving {
 		code = http.StatusOK

@@ -4,6 +4,8 @@ import (
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/samsalog/samsa/internal/pathtext"
 )
 
 // metrics asks the node when it is scraped: nothing is counted twice, and a scrape costs what it shows.
@@ -114,11 +116,11 @@ func (m *metrics) collect(out sink, c Counts) {
 type sink chan<- prometheus.Metric
 
 func (s sink) gauge(d *prometheus.Desc, v float64, labels ...string) {
-	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
+	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, pathtext.Each(labels, pathtext.Show)...)
 }
 
 func (s sink) counter(d *prometheus.Desc, v float64, labels ...string) {
-	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, v, labels...)
+	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, v, pathtext.Each(labels, pathtext.Show)...)
 }
 
 func bool2float(b bool) float64 {

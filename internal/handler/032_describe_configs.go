@@ -9,6 +9,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/internal/wire"
 )
 
@@ -89,7 +90,7 @@ func (h *Handler) describe(i *metadata.Image, l config.Layers, r metadata.Config
 // describedConfig writes an entry as the request wants it.
 func describedConfig(e config.Entry, req *kmsg.DescribeConfigsRequest) kmsg.DescribeConfigsResponseResourceConfig {
 	c := kmsg.NewDescribeConfigsResponseResourceConfig()
-	c.Name, c.Value = e.Name, e.Value
+	c.Name, c.Value = e.Name, shownValue(e.Value)
 	c.ReadOnly, c.IsSensitive = e.ReadOnly, e.Sensitive
 	c.Source, c.ConfigType = kmsg.ConfigSource(e.Source), kmsg.ConfigType(e.Type)
 	c.IsDefault = req.Version == 0 && e.Source == config.SourceDefault
@@ -101,8 +102,16 @@ func describedConfig(e config.Entry, req *kmsg.DescribeConfigsRequest) kmsg.Desc
 	}
 	for _, s := range e.Synonyms {
 		out := kmsg.NewDescribeConfigsResponseResourceConfigConfigSynonym()
-		out.Name, out.Value, out.Source = s.Name, s.Value, kmsg.ConfigSource(s.Source)
+		out.Name, out.Value, out.Source = s.Name, shownValue(s.Value), kmsg.ConfigSource(s.Source)
 		c.ConfigSynonyms = append(c.ConfigSynonyms, out)
 	}
 	return c
+}
+
+// shownValue is a value as UTF-8, which a path need not be.
+func shownValue(v *string) *string {
+	if v == nil {
+		return nil
+	}
+	return new(pathtext.Show(*v))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
@@ -48,6 +49,7 @@ func describedDir(d logdir.DirInfo, wanted map[record.TopicPartition]bool) kmsg.
 	if abs, err := filepath.Abs(d.Path); err == nil {
 		out.Dir = abs
 	}
+	out.Dir = pathtext.Show(out.Dir)
 	if d.Err != nil {
 		out.ErrorCode = kerr.KafkaStorageError.Code
 		return out

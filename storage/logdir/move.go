@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/samsalog/samsa/internal/millis"
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
@@ -75,7 +76,7 @@ func (m *Manager) Move(tp record.TopicPartition, path string) error {
 // dirAt returns the directory with that absolute path, nil if there is none.
 func (m *Manager) dirAt(path string) *dir {
 	for _, d := range m.dirs {
-		if abs, err := filepath.Abs(d.path); err == nil && !d.metadataOnly && filepath.IsAbs(path) && abs == filepath.Clean(path) {
+		if abs, err := filepath.Abs(d.path); err == nil && !d.metadataOnly && filepath.IsAbs(path) && pathtext.Show(abs) == pathtext.Show(filepath.Clean(path)) {
 			return d
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -42,6 +43,8 @@ func (f *FS) guard() error {
 			switch {
 			case errors.Is(err, vfs.ErrLocked):
 				return fmt.Errorf("%w: %s: %w; what it changes meanwhile would be read half old, half new: stop it first, or copy the directory", ErrInUse, root, err)
+			case errors.Is(err, errors.ErrUnsupported):
+				continue // no broker starts where nothing can be locked
 			case err != nil && !errors.Is(err, fs.ErrNotExist):
 				return err
 			}
@@ -73,10 +76,7 @@ type stamp struct {
 
 // checkBase compares the roots with what they were when the scratch was made (OVL-3).
 func (f *FS) checkBase() error {
-	now := stamp{Roots: f.o.Roots}
-	if now.Roots == nil {
-		now.Roots = []string{}
-	}
+	now := stamp{Roots: pathtext.Each(f.o.Roots, pathtext.Pack)}
 	hash := sha256.New()
 	for _, root := range f.o.Roots {
 		if err := f.sum(hash, root); err != nil {
@@ -97,7 +97,7 @@ func (f *FS) checkBase() error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if !slices.Equal(before.Roots, now.Roots) {
-		return fmt.Errorf("%w: it was made over %q", ErrChanged, before.Roots)
+		return fmt.Errorf("%w: it was made over %q", ErrChanged, pathtext.Each(before.Roots, pathtext.Unpack))
 	}
 	if before.Sum != now.Sum {
 		return ErrChanged

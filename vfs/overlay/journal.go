@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -38,9 +39,15 @@ type record struct {
 	Time  int64  `json:"time,omitempty"` // ns since the epoch
 }
 
+// spelt returns r with its paths packed for JSON, or unpacked.
+func (r record) spelt(spell func(string) string) record {
+	r.Path, r.To, r.Base = spell(r.Path), spell(r.To), spell(r.Base)
+	return r
+}
+
 // line encodes a record for the journal.
 func (r record) line() ([]byte, error) {
-	text, err := json.Marshal(r)
+	text, err := json.Marshal(r.spelt(pathtext.Pack))
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +64,8 @@ func parseLine(line []byte) (r record, ok bool) {
 	if err != nil || uint32(n) != crc32.ChecksumIEEE(text) {
 		return r, false
 	}
-	return r, json.Unmarshal(text, &r) == nil
+	err = json.Unmarshal(text, &r)
+	return r.spelt(pathtext.Unpack), err == nil
 }
 
 // journal is the file of changes.

@@ -345,6 +345,9 @@ func isLog(name string) bool {
 func (s *saving) file(i int, path, rel string, info fs.FileInfo) error {
 	l := line{Kind: "file", Dir: i, Path: filepath.ToSlash(rel), Perm: uint32(info.Mode().Perm()), ModTime: info.ModTime().UnixNano()}
 	s.sum.Files++
+	if rel == lockFile && info.Size() == 0 {
+		return s.w.add(l) // to open and close it would drop a plain POSIX lock
+	}
 	err := open(s.FS, path, func(f vfs.File, size int64) (err error) {
 		if l.Size = size; isLog(filepath.Base(rel)) && s.Segments != Copy {
 			if l.Keep, err = s.tails.whole(path, size); err != nil {

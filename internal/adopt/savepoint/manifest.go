@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -26,6 +27,12 @@ type head struct {
 	// Dirs are the log directories, absolute, and Places the directories with the second names of their logs, "" where there are none.
 	Dirs   []string `json:"dirs"`
 	Places []string `json:"places"`
+}
+
+// spelt returns h with its paths packed for JSON, or unpacked.
+func (h head) spelt(spell func(string) string) head {
+	h.Dirs, h.Places = pathtext.Each(h.Dirs, spell), pathtext.Each(h.Places, spell)
+	return h
 }
 
 // Mode says how the logs of segments are kept.
@@ -63,6 +70,12 @@ type line struct {
 	End     int64  `json:"end,omitempty"`
 	// Of the end: how many lines there are before, the head included, and the CRC-32C of their bytes in CRC, and that of "data" in Size.
 	Lines int64 `json:"lines,omitempty"`
+}
+
+// spelt returns l with its paths packed for JSON, or unpacked.
+func (l line) spelt(spell func(string) string) line {
+	l.Path, l.Link = spell(l.Path), spell(l.Link)
+	return l
 }
 
 // extent is a range of a file whose bytes are in "data": [position in the file, length, position in data].
@@ -113,6 +126,12 @@ type writer struct {
 }
 
 func (w *writer) add(v any) error {
+	switch x := v.(type) {
+	case head:
+		v = x.spelt(pathtext.Pack)
+	case line:
+		v = x.spelt(pathtext.Pack)
+	}
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -160,6 +179,7 @@ func load(fsys vfs.FS, file string) (*manifest, error) {
 		var l line
 		if n == 0 {
 			err = json.Unmarshal(s.Bytes(), &m.head)
+			m.head = m.head.spelt(pathtext.Unpack)
 		} else {
 			err = json.Unmarshal(s.Bytes(), &l)
 		}
@@ -170,7 +190,7 @@ func load(fsys vfs.FS, file string) (*manifest, error) {
 			return m, m.check(fsys, l, n, crc)
 		}
 		if n > 0 {
-			m.lines = append(m.lines, l)
+			m.lines = append(m.lines, l.spelt(pathtext.Unpack))
 		}
 		crc = crc32.Update(crc32.Update(crc, castagnoli(), s.Bytes()), castagnoli(), []byte{'\n'})
 		n++
