@@ -58,8 +58,11 @@ func (ld *loading) checkEpochs() error {
 	if err != nil || e < 0 || known && (o >= first.StartOffset || e > first.Epoch) {
 		return err
 	}
-	return fmt.Errorf("%w: %d, of offset %d; if that record had been deleted by request, the log start offset was lost and it can be read again",
-		errEpochLacks, e, o)
+	err = fmt.Errorf("%w: %d, of offset %d", errEpochLacks, e, o)
+	if known { // no proof of a log start, and a wrong one would have records deleted
+		err = fmt.Errorf("%w; it began at offset %d: if records had been deleted up to there, they can be read again", err, first.StartOffset)
+	}
+	return err
 }
 
 // epochFrom returns leader epoch and offset of the first record from o on; -1 where there is none, or it cannot be read.

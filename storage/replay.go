@@ -23,7 +23,7 @@ func (l *Log) producersAt(list []*segment.Segment, upTo, end record.Offset) (*pr
 		from = list[0].Base()
 	}
 	for _, s := range list[max(0, floor(list, from)):] {
-		if s.Base() >= end {
+		if max(from, s.Base()) >= end {
 			break
 		}
 		loc, ok, err := s.Find(max(from, s.Base()), s.Size())
@@ -34,8 +34,11 @@ func (l *Log) producersAt(list []*segment.Segment, upTo, end record.Offset) (*pr
 			continue
 		}
 		limit := s.Size()
-		if behind, ok, err := s.Find(end, s.Size()); err == nil && ok {
-			limit = behind.Position
+		// Not by looking end up: during recovery the index is trusted only below it.
+		if last, ok, err := s.Find(end-1, s.Size()); err == nil && ok {
+			if limit = last.Position; last.Header.LastOffset() < end {
+				limit += int64(last.Header.SizeInBytes)
+			}
 		}
 		if err := replay(state, s, loc.Position, limit, nil); unlessDamage(err) != nil {
 			return nil, err

@@ -83,7 +83,7 @@ func spoilt(files map[string][]byte, name string) map[string]map[string][]byte {
 	}
 	for n := range data {
 		add(fmt.Sprint("cut at ", n), name, data[:n])
-		if longtest.On() || n%4 == 0 {
+		if longtest.On() || n%8 == 0 || n == len(data)-1 {
 			add(fmt.Sprint("zeros from ", n), name, append(data[:n:n], make([]byte, len(data)-n)...))
 		}
 	}
@@ -98,7 +98,8 @@ func spoilt(files map[string][]byte, name string) map[string]map[string][]byte {
 
 // TestSmallFilesCutAtEveryByte: whatever becomes of a file beside the log, all answers are as before (LOG-10).
 func TestSmallFilesCutAtEveryByte(t *testing.T) {
-	for seed := range longtest.Pick[uint64](1, 12) {
+	for n := range longtest.Pick[uint64](1, 12) {
+		seed := 8 + n // the first has an index entry just at the recovery point
 		for _, stop := range []string{"in order", "killed"} {
 			t.Run(fmt.Sprint(stop, " ", seed), func(t *testing.T) { cutSmallFiles(t, seed, stop == "in order") })
 		}
@@ -152,9 +153,9 @@ func mayStay(name, how string, size int, orderly bool) bool {
 	case ".snapshot": // old ones are not read
 		return !cut || size%46 == 10
 	case ".index": // a little sparser
-		return cut && size > 0 && size%8 == 0 || zeros
-	case ".timeindex": // recovery goes on behind the last entry, whatever its offset
-		return zeros && !orderly
+		return cut && size > 0 && size%8 == 0
+	case ".timeindex": // recovery goes on behind the last entry, and reads the timestamps from there
+		return !orderly && (zeros || cut && size > 0 && size%12 == 0)
 	case ".txnindex": // a lower last stable offset
 		return zeros
 	}

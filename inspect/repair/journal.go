@@ -52,6 +52,7 @@ type op struct {
 // spelt returns o with its paths packed for JSON, or unpacked.
 func (o op) spelt(spell func(string) string) op {
 	o.Root, o.Path, o.To, o.Saved, o.Staged = spell(o.Root), spell(o.Path), spell(o.To), spell(o.Saved), spell(o.Staged)
+	o.In = spell(o.In)
 	return o
 }
 

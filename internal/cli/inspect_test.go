@@ -80,7 +80,7 @@ func TestExplainKnowsTheSettings(t *testing.T) {
 	offline(t, exitUsage, "explain", "retention", "kept", "-d", dir, "--policy", "keep")
 }
 
-// A partition that lost its topic id, and that a broker has set aside for that, comes back with all records; undo puts it aside
+// A partition that lost its topic id, and that Apache Kafka has set aside for that, comes back with all records; undo puts it aside
 // again.
 func TestRepairBringsStrayBack(t *testing.T) {
 	dir := t.TempDir()
@@ -91,7 +91,10 @@ func TestRepairBringsStrayBack(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "t-0", "partition.metadata")); err != nil {
 		t.Fatal(err)
 	}
-	with(t, dir, func(s shell) { s.equal(s.ok("", "consume", "t", "--to", "end"), "") }) // the broker sets it aside and begins an empty log
+	if err := os.Rename(filepath.Join(dir, "t-0"), filepath.Join(dir, "t-0.0123456789abcdef0123456789abcdef-stray")); err != nil {
+		t.Fatal(err)
+	}
+	with(t, dir, func(s shell) { s.equal(s.ok("", "consume", "t", "--to", "end"), "") }) // the broker begins an empty log
 	strays, err := filepath.Glob(filepath.Join(dir, "t-0.*-stray"))
 	if err != nil || len(strays) != 1 {
 		t.Fatalf("%v %v", strays, err)

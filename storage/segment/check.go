@@ -33,8 +33,7 @@ func (s *Segment) firstLook() error {
 	return nil
 }
 
-// checkOffsets looks for zeros at the end of the offset index, and for a long run of batches below upTo without an entry. A
-// short one means nothing: each start begins to count the interval anew, and releases before 4.4 indexed chunks.
+// checkOffsets looks for zeros at the end of the offset index, and holds its last entry below upTo against the log.
 func (s *Segment) checkOffsets(upTo record.Offset) error {
 	x := s.offsets.Load()
 	if err := x.TailSanity(); err != nil {
@@ -50,8 +49,18 @@ func (s *Segment) checkOffsets(upTo record.Offset) error {
 	if pos == 0 && x.Entries() > 0 {
 		return fmt.Errorf("%w: the offset index ends in zeros", errIndex)
 	}
+	return s.checkLastEntry(upTo)
+}
+
+// checkLastEntry wants a batch where the last entry below upTo points, and no long run of batches without an entry behind it.
+// A short one means nothing: each start begins to count the interval anew, and releases before 4.4 indexed chunks.
+func (s *Segment) checkLastEntry(upTo record.Offset) error {
+	off, pos, err := s.lookup(upTo - 1)
+	if err != nil {
+		return err
+	}
 	far := int64(pos) + max(4*int64(s.o.IndexInterval), s.Size()/64)
-	if far >= s.Size() {
+	if pos == 0 && far >= s.Size() {
 		return nil
 	}
 	sc, err := s.Scan(int64(pos), s.Size())
@@ -59,10 +68,12 @@ func (s *Segment) checkOffsets(upTo record.Offset) error {
 		return err
 	}
 	defer sc.Close()
-	if sc.Next() {
-		far += int64(sc.Header().SizeInBytes)
+	there := sc.Next() && sc.Position() == int64(pos) && sc.Header().LastOffset() <= off
+	if pos > 0 && !there && unlessDamage(sc.Err()) == nil {
+		return fmt.Errorf("%w: no batch at position %d of offset %d", errIndex, pos, off)
 	}
-	for sc.Next() && sc.Header().LastOffset() < upTo && s.Fits(sc.Header().LastOffset()) {
+	far += int64(sc.Header().SizeInBytes)
+	for far < s.Size() && sc.Next() && sc.Header().LastOffset() < upTo && s.Fits(sc.Header().LastOffset()) {
 		if sc.Position() > far {
 			return errSparse
 		}

@@ -113,7 +113,7 @@ func (p *planner) append(records []stored.Message, why string) error {
 	b := record.NewBuilder(o)
 	for _, m := range records {
 		version, _ := stored.WrittenVersion(m, p.found.Image.MetadataVersion()) // every release has these records
-		b.Append(p.Now.UnixMilli(), nil, stored.AppendFrame(nil, m, version), nil)
+		b.Append(p.Now.UnixMilli(), nil, stored.AppendFrameUnchecked(nil, m, version), nil)
 	}
 	if b.Size() > maxBatchBytes {
 		return metadata.ErrTooLarge
