@@ -60,6 +60,14 @@ func (s *starting) descriptors() descriptors {
 	return share(vfs.DescriptorLimit(), l.Int("samsa.max.open.files"), len(l.LogDirs()), l.String("samsa.http.listen") != "")
 }
 
+// warnOfLowLimit says so if not even the smallest shares fit.
+func (s *starting) warnOfLowLimit() {
+	const least = leastFiles + leastLeft + fewestSockets
+	if limit := vfs.DescriptorLimit(); limit > 0 && limit < least {
+		s.log.Warn("too few files may be open to serve reliably; raise the limit (ulimit -n, LimitNOFILE)", "limit", limit, "least", least)
+	}
+}
+
 // recoveryThreads is how many logs of a directory are opened or closed at a time. Each holds its segment and another file.
 func (s *starting) recoveryThreads(l config.Layers) int {
 	return min(l.Int("num.recovery.threads.per.data.dir"), max(s.descriptors().files/2/len(l.LogDirs()), 1))

@@ -27,6 +27,7 @@ func nodeName(id int32) string { return strconv.Itoa(int(id)) }
 
 // openDirectories formats empty directories and takes the lock of each.
 func (s *starting) openDirectories(context.Context) error {
+	s.warnOfLowLimit()
 	l := s.layers(nil)
 	dirs, metadataDir := l.LogDirs(), s.metadataDir()
 	if err := s.formatIfEmpty(dirs, metadataDir, l.NodeID); err != nil {

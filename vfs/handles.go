@@ -15,10 +15,11 @@ import (
 // A written file may be closed with unsynced pages: they stay in the page cache, and a later Sync through a new
 // descriptor writes them. If that close fails, so does every later write, Sync and Close of the file (VFS-7).
 type Handles struct {
-	fs   FS
-	max  int
-	open atomic.Int64 // len(ring), for the check in Release
-	lent atomic.Int64 // handles that are kept open by Regions that have yielded
+	fs      FS
+	max     int
+	open    atomic.Int64 // len(ring), for the check in Release
+	lent    atomic.Int64 // handles that are kept open by Regions that have yielded
+	retired sync.Map     // last name → *Handle, until it is closed
 
 	mu   sync.Mutex
 	ring []*Handle // open handles, unordered; Handle.slot is the index here
@@ -46,13 +47,14 @@ type Handle struct {
 	file  File        // valid while handleOpen is set; written under mu when it is not
 	slot  int         // index in pool.ring, guarded by pool.mu
 
-	lent    atomic.Int32 // Regions that keep it open though they have yielded
-	retired atomic.Bool
+	lent     atomic.Int32 // Regions that keep it open though they have yielded
+	replaced atomic.Bool  // its name is that of another file
 
-	mu    sync.Mutex // guards opening and closing
-	name  string
-	flag  int
-	doubt error // why writes may be lost
+	mu       sync.Mutex // guards opening and closing
+	name     string
+	flag     int
+	doubt    error  // why writes may be lost
+	lastName string // see Retire
 }
 
 const (
@@ -130,7 +132,13 @@ func (x *Handle) openLocked(flag int, perm fs.FileMode) error {
 	x.pool.evict(x.pool.max - 1)
 	var f File
 	// The process or the host may run out of descriptors before the pool does.
-	err := x.pool.relieve(func() (err error) { f, err = x.pool.fs.OpenFile(x.name, flag, perm); return err })
+	err := x.pool.relieve(func() (err error) {
+		f, err = x.pool.fs.OpenFile(x.name, flag, perm)
+		if x.lastName != "" && errors.Is(err, fs.ErrNotExist) { // it was renamed, and Renamed is yet to come
+			f, err = x.pool.fs.OpenFile(x.lastName, flag, perm)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -174,6 +182,7 @@ func (x *Handle) Close() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.state.Or(handleClosed)
+	x.pool.retired.CompareAndDelete(x.lastName, x)
 	return errors.Join(x.doubt, x.closeLocked())
 }
 

@@ -17,19 +17,26 @@ func (x *Handle) Region(offset int64, length int) (Region, error) {
 	return r, nil
 }
 
-// Retire tells that the file is about to be deleted. From now on its name may come to mean another file, so Regions that
-// have given up their descriptor do not open it again.
-func (x *Handle) Retire() { x.retired.Store(true) }
+// Retire tells that the file is about to be renamed to its last name before deletion. A file that was retired under that name
+// before is replaced by it, so Regions of that one which have given up their descriptor can no longer be read.
+func (x *Handle) Retire(lastName string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.lastName = lastName
+	if before, ok := x.pool.retired.Swap(lastName, x); ok && before != x {
+		before.(*Handle).replaced.Store(true)
+	}
+}
 
 // Yield is for whoever holds many Regions, or holds them as long as a client likes. Together such Regions keep half of the
 // descriptors of their [Handles] (VFS-6). Beyond that a Region gives its descriptor back and borrows one for each read: the
-// kernel cannot send it, and reads fail with fs.ErrClosed once the file is retired or closed.
+// kernel cannot send it, and reads fail with fs.ErrClosed once its Handle is closed or the file replaced.
 func (r *Region) Yield() {
 	x := r.handle
 	if x == nil || r.lent {
 		return
 	}
-	if x.lend() || x.retired.Load() {
+	if x.lend() {
 		r.lent = true
 		return
 	}
@@ -61,7 +68,7 @@ func (b borrowed) with(use func(File) error) error {
 	if err == nil {
 		defer b.x.Release()
 	}
-	if b.x.retired.Load() { // asked after opening: until then the name was its own
+	if b.x.replaced.Load() { // asked after opening: until then the name was its own
 		return fmt.Errorf("%s was deleted while it was being read: %w", b.Name(), fs.ErrClosed)
 	}
 	if err != nil {

@@ -55,19 +55,20 @@ func TestYieldedRegionReadsNoOtherFile(t *testing.T) {
 	files(t, m, 2)
 	pool := NewHandles(m, 1)
 	x := pool.Lazy("/0", os.O_RDONLY)
-	early := yielded(t, x, 0, 1)
-	x.Retire()
-	late := yielded(t, x, 0, 1)
+	r, got := yielded(t, x, 0, 1), make([]byte, 1)
+	read := func() error { pool.evict(0); return r.ReadInto(got) }
+	x.Retire("/deleted")
+	check(t, m.Rename("/0", "/deleted"))
+	check(t, read())
+	x.Renamed("/deleted")
 	check(t, m.Rename("/1", "/0"))
-	pool.evict(0)
-	got := make([]byte, 1)
-	if err := late.ReadInto(got); err != nil || string(got) != "0" {
-		t.Errorf("made of the retired file: %q, %v", got, err)
+	if err := read(); err != nil || string(got) != "0" {
+		t.Errorf("after one compaction: %q, %v", got, err)
 	}
-	late.Release()
-	pool.evict(0)
-	if err := early.ReadInto(got); !errors.Is(err, fs.ErrClosed) {
-		t.Errorf("made before: %q, %v", got, err)
+	pool.Lazy("/0", os.O_RDONLY).Retire("/deleted")
+	check(t, m.Rename("/0", "/deleted"))
+	if err := read(); !errors.Is(err, fs.ErrClosed) {
+		t.Errorf("after the next: %q, %v", got, err)
 	}
 }
 

@@ -58,7 +58,7 @@ func (m *Manager) createTogether(list []New, out []Created) {
 	logs, errs := make([]*storage.Log, len(list)), make([]error, len(list))
 	next := make(chan int)
 	var workers sync.WaitGroup
-	for range min(createWorkers, len(list)) {
+	for range min(createWorkers, max(m.o.MaxOpenFiles/2, 1), len(list)) {
 		workers.Go(func() {
 			for i := range next {
 				errs[i] = protect(func() (err error) { logs[i], err = m.createNew(places[i], list[i]); return err })

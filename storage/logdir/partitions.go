@@ -147,7 +147,9 @@ func (m *Manager) byLoad(online []*dir) []*dir {
 }
 
 func (m *Manager) createIn(d *dir, tp record.TopicPartition, topicID record.UUID, c storage.Config) (*storage.Log, error) {
-	if err := m.forget(d, tp); err != nil {
+	if err := m.forget(d, tp); isShortage(err) {
+		return nil, fmt.Errorf("%w: %w", storage.ErrShortage, err) // so that it is tried again
+	} else if err != nil {
 		return nil, err
 	}
 	e := &entry{dir: d}

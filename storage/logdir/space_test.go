@@ -275,6 +275,9 @@ func TestR29NoDescriptorTakesNoDirectoryOffline(t *testing.T) {
 		m.saveEverywhere(recoveryPoints)
 		m.retain()
 		m.flush()
+		if _, _, err := m.Create(tp("c", 0), idB, storage.DefaultConfig(), dirIDs[0]); !errors.Is(err, storage.ErrShortage) {
+			t.Errorf("a log whose checkpoints found no descriptor will not be tried again: %v", err)
+		}
 		none.Store(false)
 		if full, told := r.events.of(DirFull), r.events.of(NoDescriptors); len(full) > 0 || len(told) != 1 || !m.hasRoom(m.dirs[0]) {
 			t.Errorf("told of the disk: %v; of descriptors: %v", full, told)

@@ -274,7 +274,7 @@ var suffixes = [...]string{LogSuffix, OffsetIndexSuffix, TimeIndexSuffix, TxnInd
 func (s *Segment) MarkDeleted() ([]string, error) {
 	s.heal.Lock()
 	defer s.heal.Unlock()
-	s.log.Retire() // the next compaction gives another segment the same name
+	s.log.Retire(s.path(LogSuffix) + DeletedSuffix) // the next compaction gives another segment the same name
 	var paths []string
 	for _, suffix := range suffixes {
 		to := s.path(suffix) + DeletedSuffix
