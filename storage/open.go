@@ -17,6 +17,9 @@ import (
 // Open loads the log in Options.Dir, recovering it if it was not closed in order, and creates an empty one if the
 // directory is missing or empty. Sealed segments are neither opened nor read beyond what recovery needs.
 func Open(o Options) (*Log, error) {
+	if o.Dir == "" {
+		return nil, errors.New("storage: Options.Dir is empty")
+	}
 	o.setDefaults()
 	l := &Log{o: o}
 	l.dir.Store(&o.Dir)

@@ -12,9 +12,11 @@ import (
 // DefaultProducerExpiry is Kafka's producer.id.expiration.ms.
 const DefaultProducerExpiry = 24 * time.Hour
 
-// Options is all that a Log is given.
+// Options is all that a Log is given. Only Dir is required.
 type Options struct {
-	FS      vfs.FS
+	// FS is the file system; nil: the host's.
+	FS vfs.FS
+	// Handles bound the open files of all logs that share them; nil: the log has its own.
 	Handles *vfs.Handles
 	// Dir is the partition's directory; it is created when missing.
 	Dir            string
@@ -27,7 +29,8 @@ type Options struct {
 	New bool
 	// ParentSynced: the caller fsyncs the directory above a new log, once for many of them.
 	ParentSynced bool
-	Config       Config
+	// Config is DefaultConfig() if it is zero.
+	Config Config
 	// RecoveryPoint and LogStartOffset come from the directory's checkpoints; 0 when there are none.
 	RecoveryPoint, LogStartOffset record.Offset
 	// RecoveryPointLost: its checkpoint is damaged, so more may have been durable than RecoveryPoint says. Recovery then cuts
@@ -59,7 +62,19 @@ type Options struct {
 	Observe func(Event)
 }
 
+// ownFiles is how many files a log keeps open that shares no Handles.
+const ownFiles = 64
+
 func (o *Options) setDefaults() {
+	if o.FS == nil {
+		o.FS = vfs.NewOS()
+	}
+	if o.Handles == nil {
+		o.Handles = vfs.NewHandles(o.FS, ownFiles)
+	}
+	if o.Config == (Config{}) {
+		o.Config = DefaultConfig()
+	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}
