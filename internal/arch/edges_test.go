@@ -148,6 +148,7 @@ func edges() []edge {
 
 		// host
 		{"internal/coord", "internal/stored", "the encoding of records"},
+		{"internal/coord", "vfs", "a lack of descriptors is waited out"},
 		{"internal/coord", "record", "batches of coordinator records"},
 		{"internal/coord", "storage", "a shard reads and appends to one log"},
 		{"internal/coord", "storage/producer", "a producer's fault is told apart from the partition's"},

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
+	"github.com/samsalog/samsa/vfs"
 )
 
 func writes(records ...Record) func(*counter) Result {
@@ -82,4 +85,34 @@ func TestALargeRecordIsCompressed(t *testing.T) {
 	if !errors.Is(err, ErrTooLarge) || !strings.Contains(log.String(), "max.message.bytes of t, or compress its records with the.codec=4") {
 		t.Errorf("%v\n%s", err, &log)
 	}
+}
+
+func TestALoadWaitsForDescriptors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var exhausted atomic.Bool
+		disk := vfs.NewFault(vfs.NewMem(), func(vfs.Op) error {
+			if exhausted.Load() {
+				return syscall.EMFILE
+			}
+			return nil
+		})
+		l, err := storage.Open(storage.Options{FS: disk, Dir: "/t-0"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		r := newRuntime(t, Options[*counter]{})
+		r.Elected(0, &partition{log: l})
+		<-r.Settled(0)
+		if err := run(t, r, writes(add("a", 1))); err != nil {
+			t.Fatal(err)
+		}
+		exhausted.Store(true)
+		r.Elected(0, &partition{log: l, epoch: 1})
+		synctest.Wait()
+		exhausted.Store(false)
+		if <-r.Settled(0); sums(t, r) != "a=1" {
+			t.Error("the partition was not read")
+		}
+	})
 }

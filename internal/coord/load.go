@@ -8,10 +8,13 @@ import (
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
+	"github.com/samsalog/samsa/vfs"
 )
 
 // errStopped ends a load whose shard is no longer wanted.
 var errStopped = errors.New("stopped")
+
+const exhaustedPause = 100 * time.Millisecond
 
 // load replays the partition from log start to log end. Nobody appends meanwhile: this node leads and the shard
 // is not served yet, only transaction markers may come in, and those are read as long as the end moves.
@@ -30,6 +33,10 @@ func (s *shard[M]) load() error {
 		default:
 		}
 		next, err := l.read(at)
+		if vfs.IsExhausted(err) { // descriptors come back, and nobody would read the partition again
+			time.Sleep(exhaustedPause)
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -51,3 +51,19 @@ func TestLargeRequestsShareABudget(t *testing.T) {
 		clients.Wait()
 	})
 }
+
+func TestAClientThatDoesNotReadDoesNotHoldUpTheStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, l := NewServer(Options{Handler: handlerFunc(plain)}), newPipeListener()
+		go func() { _ = s.Serve(l, testListener) }()
+		c := &client{t, l.dial()}
+		defer c.Close()
+		c.write(encode(kmsg.NewPtrHeartbeatRequest(), 0, 1))
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), 2*lastWrite)
+		defer cancel()
+		if err := s.Shutdown(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+}

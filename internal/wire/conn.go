@@ -97,8 +97,14 @@ func (c *conn) close() {
 	}
 }
 
-// wake interrupts a read, so that the connection's goroutine sees that the server stops.
-func (c *conn) wake() { c.nc.SetReadDeadline(past) }
+// wake interrupts a read, so that the connection's goroutine sees that the server stops, and bounds a write.
+func (c *conn) wake() {
+	c.nc.SetReadDeadline(past)
+	c.nc.SetWriteDeadline(time.Now().Add(lastWrite))
+}
+
+// lastWrite is how long a server that stops waits for a client to take a reply: one that is paused never does.
+const lastWrite = 3 * time.Second
 
 // ended logs why no further request comes, where that is worth a line.
 func (c *conn) ended(err error) {

@@ -154,6 +154,10 @@ func (o *outbound) reset() {
 // arm keeps a write deadline in the future: a client that takes nothing for connections.max.idle.ms is gone. It is
 // moved only when a quarter of its time is over.
 func (o *outbound) arm() {
+	if o.c.s.base.Err() != nil {
+		o.c.nc.SetWriteDeadline(time.Now().Add(lastWrite))
+		return
+	}
 	idle := o.c.s.o.Limits.IdleTimeout
 	if idle <= 0 {
 		return
