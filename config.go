@@ -1,20 +1,14 @@
 package samsa
 
 import (
-	"cmp"
-	"errors"
 	"log/slog"
-	"maps"
-	"path/filepath"
-	"strings"
 
-	"github.com/samsalog/samsa/internal/config"
-	"github.com/samsalog/samsa/storage/checkpoint"
+	"github.com/samsalog/samsa/internal/node"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // DefaultListen is where a broker listens if nothing else is said.
-const DefaultListen = "127.0.0.1:9092"
+const DefaultListen = node.DefaultListen
 
 // Config says how to run a broker. The zero Config with one directory is a working one.
 type Config struct {
@@ -38,54 +32,4 @@ type Config struct {
 	// Scratch is a directory for what a read-only broker writes. It is kept, and continued as long as the directories
 	// are unchanged. Empty: a temporary one, which Shutdown removes.
 	Scratch string
-}
-
-// errNoDirs is a configuration without a place for the data.
-var errNoDirs = errors.New("samsa: no log directory: set Dirs, or log.dirs in Properties")
-
-// static merges the fields into properties and checks all of it.
-func (c *Config) static() (*config.Static, []config.Warning, error) {
-	props := map[string]string{}
-	maps.Copy(props, c.Properties)
-	if err := config.Place(props, c.Dirs, c.Listen, DefaultListen); err != nil {
-		return nil, nil, err
-	}
-	if props["log.dirs"] == "" && props["log.dir"] == "" {
-		return nil, nil, errNoDirs
-	}
-	if c.ReadOnly {
-		maps.Copy(props, readOnlyProperties())
-		if err := c.asFound(props); err != nil {
-			return nil, nil, err
-		}
-	}
-	if props["node.id"] == "" && props["broker.id"] == "" {
-		props["node.id"] = c.nodeOf(props)
-	}
-	return config.Load(props)
-}
-
-// nodeOf is the number of a node that no setting gives one: whose directory it is, or 1 for a new one.
-func (c *Config) nodeOf(props map[string]string) string {
-	dirs := cmp.Or(props["log.dirs"], props["log.dir"])
-	first, _, _ := strings.Cut(dirs, ",")
-	meta, err := checkpoint.ReadMetaProperties(c.fs(), filepath.Join(strings.TrimSpace(first), checkpoint.MetaPropertiesFile))
-	if err != nil || meta.NodeID == checkpoint.NoNodeID {
-		return "1" // what is wrong with the directory is told when it is opened
-	}
-	return nodeName(meta.NodeID)
-}
-
-func (c *Config) fs() vfs.FS {
-	if c.FS != nil {
-		return c.FS
-	}
-	return vfs.NewOS()
-}
-
-func (c *Config) logger() *slog.Logger {
-	if c.Logger != nil {
-		return c.Logger
-	}
-	return slog.New(slog.DiscardHandler)
 }

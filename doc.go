@@ -2,8 +2,9 @@
 //
 // # What it owns
 //
-// The composition of the house: Start turns a Config into a running Broker that is ready for any Kafka client
-// when Start returns; Shutdown stops it cleanly. The samsa command's serve verb is a thin shell over it.
+// The door to internal/node: Start turns a Config into a running Broker that is ready for any Kafka client
+// when Start returns; Shutdown stops it cleanly. The samsa command's serve verb is a thin shell over it, and
+// package samsatest starts one for a test.
 //
 // # Data in and out
 //

@@ -1,6 +1,8 @@
 package coord
 
 import (
+	"cmp"
+	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -219,4 +221,21 @@ func (r *Runtime[M]) Queued(partition int32) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.mu.queue)
+}
+
+// Everywhere runs f on every shard, loading ones included, and returns when what it wrote is committed.
+func (r *Runtime[M]) Everywhere(f func(M) Result) (err error) {
+	for _, p := range r.Partitions() {
+		done := make(chan error, 1)
+		tell := func(err error) { done <- err }
+		refused := cmp.Or(
+			r.Submit(p, Op[M]{Patient: true, Run: f}),
+			r.Submit(p, Op[M]{Patient: true, Run: func(M) Result { return After(tell) }, Fail: tell}),
+		)
+		if refused == nil {
+			refused = <-done
+		}
+		err = errors.Join(err, refused)
+	}
+	return err
 }

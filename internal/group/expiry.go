@@ -18,6 +18,9 @@ func (m *machine) scheduleExpiry() {
 	})
 }
 
+// Expire looks now for offsets and groups whose time is over.
+func (s *Service) Expire() error { return s.runtime.Everywhere((*machine).expire) }
+
 // expire removes the offsets whose time is over, and empty groups that have none left.
 func (m *machine) expire() coord.Result {
 	var records []coord.Record

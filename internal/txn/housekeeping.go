@@ -1,6 +1,8 @@
 package txn
 
 import (
+	"context"
+	"errors"
 	"slices"
 
 	"github.com/samsalog/samsa/internal/coord"
@@ -58,4 +60,11 @@ func (m *machine) expireIDs() coord.Result {
 		}
 		return coord.None()
 	}}
+}
+
+// Expire looks now for transactions and ids whose time is over, and waits for the markers of those that it aborts.
+func (s *Service) Expire(ctx context.Context) error {
+	err := errors.Join(s.runtime.Everywhere((*machine).abortTimedOut), s.runtime.Everywhere((*machine).expireIDs))
+	s.Settle(ctx)
+	return errors.Join(err, ctx.Err())
 }

@@ -70,6 +70,9 @@ func (m *Manager) newTasks() []*task {
 	}
 }
 
+// Retain applies retention to all logs now, without waiting for the task.
+func (m *Manager) Retain() error { return errors.Join(m.retain()...) }
+
 // Tasks tells how the background tasks are doing.
 func (m *Manager) Tasks() []TaskStatus {
 	m.mu.RLock()

@@ -1,4 +1,4 @@
-package samsa
+package node
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/config"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -55,61 +54,23 @@ func share(limit, files, dirs int, console bool) descriptors {
 }
 
 // descriptors are the shares of this process. At the bound of the connections accepting waits.
-func (s *starting) descriptors() descriptors {
-	l := s.layers(nil)
+func (n *Node) descriptors() descriptors {
+	l := n.layers(nil)
 	return share(vfs.DescriptorLimit(), l.Int("samsa.max.open.files"), len(l.LogDirs()), l.String("samsa.http.listen") != "")
 }
 
 // warnOfLowLimit says so if not even the smallest shares fit.
-func (s *starting) warnOfLowLimit() {
+func (n *Node) warnOfLowLimit() {
 	const least = leastFiles + leastLeft + fewestSockets
 	if limit := vfs.DescriptorLimit(); limit > 0 && limit < least {
-		s.log.Warn("too few files may be open to serve reliably; raise the limit (ulimit -n, LimitNOFILE)", "limit", limit, "least", least)
+		n.log.Warn("too few files may be open to serve reliably; raise the limit (ulimit -n, LimitNOFILE)", "limit", limit, "least", least)
 	}
 }
 
 // recoveryThreads is how many logs of a directory are opened or closed at a time. Each holds its segment and another file.
-func (s *starting) recoveryThreads(l config.Layers) int {
-	return min(l.Int("num.recovery.threads.per.data.dir"), max(s.descriptors().files/2/len(l.LogDirs()), 1))
+func (n *Node) recoveryThreads(l config.Layers) int {
+	return min(l.Int("num.recovery.threads.per.data.dir"), max(n.descriptors().files/2/len(l.LogDirs()), 1))
 }
 
 // roomAgain opens what could not be opened while there was no room.
-func (s *starting) roomAgain() { s.b.replicas.Reopen(s.b.store.Image) }
-
-// moveThreads is how many logs are moved between directories at a time; 0: as many as there are directories.
-func moveThreads(l config.Layers) int {
-	if !l.Has("num.replica.alter.log.dirs.threads") {
-		return 0
-	}
-	return l.Int("num.replica.alter.log.dirs.threads")
-}
-
-// producerExpiry is how long an idle producer is remembered on a partition.
-func (s *starting) producerExpiry() time.Duration {
-	return s.current().Duration("producer.id.expiration.ms")
-}
-
-// moveRate is how many bytes a second moves between directories may copy; 0: no limit.
-func (s *starting) moveRate() int64 {
-	l := s.current()
-	if !l.Has("replica.alter.log.dirs.io.max.bytes.per.second") {
-		return 0
-	}
-	return l.Int64("replica.alter.log.dirs.io.max.bytes.per.second")
-}
-
-// observeDirs turns what happens to the log directories into log lines.
-func (s *starting) observeDirs(e logdir.Event) {
-	switch e.Kind {
-	case logdir.Loading, logdir.Loaded:
-		if e.Count > 0 { // a new directory has not been closed in order either, and that is nothing to tell
-			s.log.Info(e.String())
-		}
-	case logdir.DirFull, logdir.NoDescriptors, logdir.PartitionFailed, logdir.TaskFailed, logdir.CheckpointUnreadable:
-		s.log.Warn(e.String())
-	case logdir.LogEvent:
-		s.observeLog(*e.Log)
-	default:
-		s.log.Info(e.String())
-	}
-}
+func (n *Node) roomAgain() { n.replicas.Reopen(n.store.Image) }

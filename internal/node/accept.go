@@ -1,4 +1,4 @@
-package samsa
+package node
 
 import (
 	"errors"
@@ -20,11 +20,11 @@ var (
 )
 
 // accept is asked before a byte is written, and refuses directories of which this node is not the whole cluster.
-func (s *starting) accept(f *metadata.Found) error {
+func (n *Node) accept(f *metadata.Found) error {
 	if f.New {
-		return s.acceptNew()
+		return n.acceptNew()
 	}
-	node := s.nodeID()
+	node := n.nodeID()
 	if len(f.Image.Brokers) > 0 && f.Image.Brokers[node] == nil {
 		return fmt.Errorf("%w: node %d never was a broker in it, only a controller; the brokers are %s", ErrLargerCluster, node, nodes(slices.Collect(maps.Keys(f.Image.Brokers))))
 	}
@@ -32,7 +32,7 @@ func (s *starting) accept(f *metadata.Found) error {
 	others := map[int32]bool{}
 	var example string
 	for t := range f.Image.Topics.All() {
-		for n, p := range t.Partitions {
+		for number, p := range t.Partitions {
 			total++
 			// Replicas that are only being added hold nothing that is not here.
 			replicas := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Adding, id) })
@@ -40,7 +40,7 @@ func (s *starting) accept(f *metadata.Found) error {
 				continue
 			}
 			if elsewhere++; elsewhere == 1 {
-				example = fmt.Sprintf("%s-%d on %s", t.Name, n, nodes(p.Replicas))
+				example = fmt.Sprintf("%s-%d on %s", t.Name, number, nodes(p.Replicas))
 			}
 			for _, id := range p.Replicas {
 				if id != node {
@@ -57,8 +57,8 @@ func (s *starting) accept(f *metadata.Found) error {
 }
 
 // acceptNew refuses to begin a cluster over partitions: without metadata they would all be set aside as strays.
-func (s *starting) acceptNew() error {
-	found, err := s.b.dirs.Found()
+func (n *Node) acceptNew() error {
+	found, err := n.dirs.Found()
 	if err != nil || len(found) == 0 {
 		return err
 	}

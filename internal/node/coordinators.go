@@ -1,4 +1,4 @@
-package samsa
+package node
 
 import (
 	"context"
@@ -19,17 +19,17 @@ import (
 )
 
 // coordinatorObserver makes this node the coordinator of the groups, transactional ids and share partitions whose partition it leads.
-type coordinatorObserver struct{ b *Broker }
+type coordinatorObserver struct{ n *Node }
 
 // Elected implements replica.Observer.
 func (o coordinatorObserver) Elected(p *replica.Partition) {
 	switch tp := p.TopicPartition(); tp.Topic {
 	case group.OffsetsTopic:
-		o.b.groups.Elected(tp.Partition, p)
+		o.n.groups.Elected(tp.Partition, p)
 	case txn.TransactionsTopic:
-		o.b.txns.Elected(tp.Partition, p)
+		o.n.txns.Elected(tp.Partition, p)
 	case sharestate.StateTopic:
-		o.b.shareState.Elected(tp.Partition, p)
+		o.n.shareState.Elected(tp.Partition, p)
 	}
 }
 
@@ -37,11 +37,11 @@ func (o coordinatorObserver) Elected(p *replica.Partition) {
 func (o coordinatorObserver) Resigned(tp record.TopicPartition) {
 	switch tp.Topic {
 	case group.OffsetsTopic:
-		o.b.groups.Resigned(tp.Partition)
+		o.n.groups.Resigned(tp.Partition)
 	case txn.TransactionsTopic:
-		o.b.txns.Resigned(tp.Partition)
+		o.n.txns.Resigned(tp.Partition)
 	case sharestate.StateTopic:
-		o.b.shareState.Resigned(tp.Partition)
+		o.n.shareState.Resigned(tp.Partition)
 	}
 }
 
@@ -111,18 +111,18 @@ func shareConfig(l config.Layers, i *metadata.Image, id string) group.ShareConfi
 }
 
 // createInternalTopic makes a topic that a streams application needs.
-func (s *starting) createInternalTopic(name string, partitions int32, rf int16, configs map[string]string) error {
+func (n *Node) createInternalTopic(name string, partitions int32, rf int16, configs map[string]string) error {
 	if rf == 0 {
-		rf = int16(s.current().Int("default.replication.factor"))
+		rf = int16(n.current().Int("default.replication.factor"))
 	}
-	_, err := s.ctl.CreateTopic(name, partitions, rf, configs)
+	_, err := n.ctl.CreateTopic(name, partitions, rf, configs)
 	return err
 }
 
 // createOffsetsTopic makes the topic that groups keep their state in, with the settings that Kafka gives it.
-func (s *starting) createOffsetsTopic() error {
-	l := s.current()
-	_, err := s.ctl.CreateTopic(group.OffsetsTopic, int32(l.Int("offsets.topic.num.partitions")), int16(l.Int("offsets.topic.replication.factor")), map[string]string{
+func (n *Node) createOffsetsTopic() error {
+	l := n.current()
+	_, err := n.ctl.CreateTopic(group.OffsetsTopic, int32(l.Int("offsets.topic.num.partitions")), int16(l.Int("offsets.topic.replication.factor")), map[string]string{
 		"cleanup.policy":   "compact",
 		"compression.type": "producer",
 		"segment.bytes":    strconv.Itoa(l.Int("offsets.topic.segment.bytes")),
@@ -132,53 +132,39 @@ func (s *starting) createOffsetsTopic() error {
 
 // startCoordinators makes the coordinators of groups, transactions and share state. Groups and transactions need each
 // other: commits of offsets ask about their transaction, ends of transactions go to the groups' partitions.
-func (s *starting) startCoordinators() {
-	b := s.b
-	s.startShareState()
-	b.groups = group.NewService(group.Options{
-		Config:         func() group.Settings { return groupSettings(s.current(), b.store.Image()) },
-		ConsumerConfig: func(id string) group.ConsumerConfig { return consumerConfig(s.current(), b.store.Image(), id) },
-		StreamsConfig:  func(id string) group.StreamsConfig { return streamsConfig(s.current(), b.store.Image(), id) },
-		ShareConfig:    func(id string) group.ShareConfig { return shareConfig(s.current(), b.store.Image(), id) },
-		Persister:      b.shareState, HighWatermark: b.highWatermark,
-		Metadata: b.store.Image, CreateInternalTopic: s.createInternalTopic,
-		CreateOffsetsTopic: s.createOffsetsTopic, AppendError: coordinatorError, Logger: s.room("group"),
-		CommitTimeout: s.current().Duration("offsets.commit.timeout.ms"), LoadBufferBytes: s.current().Int("offsets.load.buffer.size"),
+func (n *Node) startCoordinators() {
+	n.startShareState()
+	n.groups = group.NewService(group.Options{
+		Config:         func() group.Settings { return groupSettings(n.current(), n.store.Image()) },
+		ConsumerConfig: func(id string) group.ConsumerConfig { return consumerConfig(n.current(), n.store.Image(), id) },
+		StreamsConfig:  func(id string) group.StreamsConfig { return streamsConfig(n.current(), n.store.Image(), id) },
+		ShareConfig:    func(id string) group.ShareConfig { return shareConfig(n.current(), n.store.Image(), id) },
+		Persister:      n.shareState, HighWatermark: n.highWatermark,
+		Metadata: n.store.Image, CreateInternalTopic: n.createInternalTopic,
+		CreateOffsetsTopic: n.createOffsetsTopic, AppendError: coordinatorError, Now: n.now, Logger: n.room("group"),
+		CommitTimeout: n.current().Duration("offsets.commit.timeout.ms"), LoadBufferBytes: n.current().Int("offsets.load.buffer.size"),
 		VerifyTxn: func(ctx context.Context, v group.TxnVerification) int16 {
-			return b.txns.Verify(ctx, txn.Verification{
+			return n.txns.Verify(ctx, txn.Verification{
 				TransactionalID: v.TransactionalID, ProducerID: v.ProducerID, ProducerEpoch: v.ProducerEpoch,
 				Partitions: []record.TopicPartition{v.Partition}, Add: v.Add,
 			})[0]
 		},
 	})
-	s.undos = append(s.undos, b.groups.Close)
-	b.txns = txn.NewService(txn.Options{
-		Config: func() txn.Settings { return txnSettings(s.current(), b.store.Image()) },
-		Topic:  func() (txn.Topic, bool) { return transactionsTopic(b.store.Image()) }, CreateTopic: s.createTransactionsTopic,
-		Exists: func(tp record.TopicPartition) bool { return exists(b.store.Image(), tp) }, Append: b.appendMarker,
-		OffsetsTopic: group.OffsetsTopic, AppendToGroups: b.groups.WriteMarker, OffsetsPartition: b.offsetsPartition,
-		NextProducerID:  txn.NewProducerIDs(s.ctl.AllocateProducerIDs).Next,
-		LoadBufferBytes: s.current().Int("transaction.state.log.load.buffer.size"), AppendError: coordinatorError, Logger: s.room("txn"),
+	n.undos = append(n.undos, n.groups.Close)
+	n.txns = txn.NewService(txn.Options{
+		Config: func() txn.Settings { return txnSettings(n.current(), n.store.Image()) },
+		Topic:  func() (txn.Topic, bool) { return transactionsTopic(n.store.Image()) }, CreateTopic: n.createTransactionsTopic,
+		Exists: func(tp record.TopicPartition) bool { return exists(n.store.Image(), tp) }, Append: n.appendMarker,
+		OffsetsTopic: group.OffsetsTopic, AppendToGroups: n.groups.WriteMarker, OffsetsPartition: n.offsetsPartition,
+		NextProducerID:  txn.NewProducerIDs(n.ctl.AllocateProducerIDs).Next,
+		LoadBufferBytes: n.current().Int("transaction.state.log.load.buffer.size"), AppendError: coordinatorError, Now: n.now, Logger: n.room("txn"),
 	})
-	s.undos = append(s.undos, b.txns.Close)
-}
-
-// highWatermark is that of a partition; false if it is not led here, or cannot be read.
-func (b *Broker) highWatermark(tp record.TopicPartition) (record.Offset, bool) {
-	p, err := b.replicas.Partition(tp.Topic, tp.Partition)
-	if err != nil || p.CheckLeads() != nil {
-		return 0, false
-	}
-	log := p.Log()
-	if log == nil {
-		return 0, false
-	}
-	return log.HighWatermark(), true
+	n.undos = append(n.undos, n.txns.Close)
 }
 
 // appendMarker ends a transaction on a partition that this node leads.
-func (b *Broker) appendMarker(tp record.TopicPartition, marker []byte, o storage.AppendOptions) error {
-	p, err := b.replicas.Partition(tp.Topic, tp.Partition)
+func (n *Node) appendMarker(tp record.TopicPartition, marker []byte, o storage.AppendOptions) error {
+	p, err := n.replicas.Partition(tp.Topic, tp.Partition)
 	if err != nil {
 		return err
 	}
@@ -186,14 +172,9 @@ func (b *Broker) appendMarker(tp record.TopicPartition, marker []byte, o storage
 	return err
 }
 
-func (b *Broker) offsetsPartition(ctx context.Context, id string) (record.TopicPartition, error) {
-	p, err := b.groups.Locate(ctx, id)
+func (n *Node) offsetsPartition(ctx context.Context, id string) (record.TopicPartition, error) {
+	p, err := n.groups.Locate(ctx, id)
 	return record.TopicPartition{Topic: group.OffsetsTopic, Partition: p}, err
-}
-
-func exists(i *metadata.Image, tp record.TopicPartition) bool {
-	t := i.Topics.ByName(tp.Topic)
-	return t != nil && tp.Partition >= 0 && int(tp.Partition) < len(t.Partitions)
 }
 
 func transactionsTopic(i *metadata.Image) (txn.Topic, bool) {
@@ -218,9 +199,9 @@ func txnSettings(l config.Layers, i *metadata.Image) txn.Settings {
 }
 
 // createTransactionsTopic makes the topic that transactions keep their state in, with the settings that Kafka gives it.
-func (s *starting) createTransactionsTopic() error {
-	l := s.current()
-	_, err := s.ctl.CreateTopic(txn.TransactionsTopic, int32(l.Int("transaction.state.log.num.partitions")), int16(l.Int("transaction.state.log.replication.factor")), map[string]string{
+func (n *Node) createTransactionsTopic() error {
+	l := n.current()
+	_, err := n.ctl.CreateTopic(txn.TransactionsTopic, int32(l.Int("transaction.state.log.num.partitions")), int16(l.Int("transaction.state.log.replication.factor")), map[string]string{
 		"cleanup.policy":                 "compact",
 		"compression.type":               "uncompressed",
 		"min.insync.replicas":            strconv.Itoa(l.Int("transaction.state.log.min.isr")),

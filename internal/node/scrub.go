@@ -1,35 +1,34 @@
-package samsa
+package node
 
 import (
 	"log/slog"
 
 	"github.com/samsalog/samsa/inspect/scrub"
 	"github.com/samsalog/samsa/inspect/verify"
-	"github.com/samsalog/samsa/internal/console"
 )
 
 // startScrub checks the checksums of sealed segments in the background, unless that is turned off.
-func (s *starting) startScrub() {
-	l := s.layers(nil)
+func (n *Node) startScrub() {
+	l := n.layers(nil)
 	every := l.Duration("samsa.scrub.interval.ms")
 	if every == 0 {
 		return
 	}
-	told := &tellSome{log: s.room("scrub")}
-	s.b.scrub = scrub.Start(scrub.Options{
-		FS: s.b.dirs.FS(), Dirs: s.onlineDirs, Interval: every,
+	told := &tellSome{log: n.room("scrub")}
+	n.scrub = scrub.Start(scrub.Options{
+		FS: n.dirs.FS(), Dirs: n.onlineDirs, Interval: every,
 		BytesPerSecond: l.Int64("samsa.scrub.max.bytes.per.second"), Delay: l.Duration("samsa.scrub.initial.delay.ms"),
 		Found: told.finding, Passed: told.passed,
 		Failed: func(dir string, err error) {
 			told.log.Warn("the place in the scrub could not be saved; after a restart the pass begins where it was saved last", "dir", dir, "err", err)
 		},
 	})
-	s.undos = append(s.undos, s.b.scrub.Close)
+	n.undos = append(n.undos, n.scrub.Close)
 }
 
 // onlineDirs are the log directories that are used now.
-func (s *starting) onlineDirs() (dirs []string) {
-	for _, d := range s.b.dirs.Dirs() {
+func (n *Node) onlineDirs() (dirs []string) {
+	for _, d := range n.dirs.Dirs() {
 		if d.Err == nil {
 			dirs = append(dirs, d.Path)
 		}
@@ -66,19 +65,4 @@ func (t *tellSome) passed(dir string, p scrub.Pass) {
 		tell = t.log.Warn
 	}
 	tell("scrub of a log directory is through", "dir", dir, "segments", p.Segments, "bytes", p.Bytes, "errors", p.Errors, "warnings", p.Warnings)
-}
-
-// countScrub shows the scrub to the console.
-func (b *Broker) countScrub() console.ScrubCounts {
-	if b.scrub == nil {
-		return console.ScrubCounts{}
-	}
-	s := b.scrub.Status()
-	c := console.ScrubCounts{On: true, Bytes: s.Bytes, Segments: s.Segments, Passes: s.Passes, Dirs: map[string]console.ScrubDir{}}
-	for dir, p := range s.Dirs {
-		d := console.ScrubDir{Running: p.Current != nil, Ended: p.Ended}
-		d.Warnings, d.Errors = p.Findings()
-		c.Dirs[dir] = d
-	}
-	return c
 }

@@ -1,0 +1,91 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+
+	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/handler"
+	"github.com/samsalog/samsa/internal/wire"
+)
+
+// bind opens the listeners. Nobody is accepted yet: who connects now waits in the backlog (NODE-1).
+func (n *Node) bind(ctx context.Context) error {
+	host, err := os.Hostname()
+	if err != nil {
+		host = "localhost"
+	}
+	ls, err := n.layers(n.store.Image()).Listeners(host)
+	if err != nil {
+		return err
+	}
+	var lc net.ListenConfig
+	for _, e := range ls.Bind {
+		l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
+		if err != nil {
+			return fmt.Errorf("listener %s: %w", e, err)
+		}
+		n.undos = append(n.undos, func() { _ = l.Close() })
+		n.bound = append(n.bound, l)
+		n.listeners = append(n.listeners, advertised(ls, e, l))
+	}
+	return nil
+}
+
+// advertised is a listener as clients see it; where the system chose the port, that port.
+func advertised(ls config.Listeners, bind config.Endpoint, l net.Listener) *wire.Listener {
+	at := &wire.Listener{Name: bind.Name, AdvertisedHost: bind.Host, AdvertisedPort: bind.Port}
+	for _, a := range ls.Advertised {
+		if a.Name == bind.Name {
+			at.AdvertisedHost, at.AdvertisedPort = a.Host, a.Port
+		}
+	}
+	if tcp, ok := l.Addr().(*net.TCPAddr); ok && at.AdvertisedPort == 0 {
+		at.AdvertisedPort = int32(tcp.Port)
+	}
+	return at
+}
+
+// serve accepts clients on all listeners.
+func (n *Node) serve(context.Context) error {
+	l := n.current()
+	h := handler.New(handler.Deps{
+		Config: n.current, Metadata: n.store, Controller: n.ctl, Replicas: n.replicas, Groups: n.groups, LogDirs: n.dirs,
+		Transactions: n.txns, CreateOffsetsTopic: n.createOffsetsTopic, CreateTransactionsTopic: n.createTransactionsTopic,
+		Share: n.share, ShareState: n.shareState, CreateShareStateTopic: n.createShareStateTopic,
+		Logger: n.room("handler"), Levels: &n.levels, NodeID: n.nodeID(), ReadOnly: n.readOnly,
+	})
+	n.server = wire.NewServer(wire.Options{Handler: h, Logger: n.room("wire"), Limits: n.limits(l), Gone: n.clientGone, Observe: n.requestObserver()})
+	n.undos = append(n.undos, n.Disconnect)
+	for i, ln := range n.bound {
+		at := n.listeners[i]
+		n.serving.Go(func() {
+			if err := n.server.Serve(ln, at); err != nil {
+				n.fail(fmt.Errorf("listener %s: %w", at.Name, err))
+			}
+		})
+		n.log.Info("serving Kafka clients", "listener", at.Name, "address", ln.Addr().String(), "advertised", net.JoinHostPort(at.AdvertisedHost, strconv.Itoa(int(at.AdvertisedPort))))
+	}
+	return nil
+}
+
+func (n *Node) limits(l config.Layers) wire.Limits {
+	return wire.Limits{
+		MaxRequestBytes: l.Int("socket.request.max.bytes"), IdleTimeout: l.Duration("connections.max.idle.ms"),
+		MaxConnections: min(l.Int("max.connections"), n.descriptors().connections), MaxConnectionsPerIP: l.Int("max.connections.per.ip"), PerIP: l.ConnectionsPerIPOverrides(),
+		QueuedBytes:     l.Int64("queued.max.request.bytes"),
+		SendBufferBytes: socketBuffer(l, "socket.send.buffer.bytes"), ReceiveBufferBytes: socketBuffer(l, "socket.receive.buffer.bytes"),
+	}
+}
+
+// socketBuffer is a socket buffer in bytes, 0 to leave it to the system: a buffer that was set does not grow, and one of
+// Kafka's default size holds a tenth of a batch of 1 MiB, which then takes eight reads or writes, each with a wake-up.
+func socketBuffer(l config.Layers, name string) int {
+	if !l.IsSet(name) {
+		return 0
+	}
+	return l.Int(name)
+}
