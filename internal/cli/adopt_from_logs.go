@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/spoken"
+	"github.com/samsalog/samsa/internal/textfile"
 )
 
 // fromLogsForm makes metadata for directories that have none.
@@ -28,6 +28,7 @@ type fromLogsForm struct {
 	configs    []string
 	configFile string
 	partitions []string
+	zooKeeper  []string
 }
 
 // controllerFlag is the address of the controller that forms record which write metadata.
@@ -54,6 +55,7 @@ func (f *fromLogsForm) flags(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.on, "from-logs", false, "make metadata of what the partitions tell, for a directory of ZooKeeper's time or without metadata")
 	flags.Int32Var(&f.nodeID, "node-id", -1, "with --from-logs: the node's `ID` (default: as meta.properties says, or 1)")
 	flags.StringVar(&f.clusterID, "cluster-id", "", "with --from-logs: the cluster's `ID` (default: as meta.properties says, or a new one)")
+	flags.StringArrayVar(&f.zooKeeper, "zookeeper", nil, "with --from-logs: ZooKeeper's data `DIRECTORY`, for settings, users and quotas; once more for its dataLogDir (default: a folder zookeeper beside the logs)")
 	flags.StringArrayVar(&f.configs, "topic-config", nil, "with --from-logs: a setting `TOPIC:KEY=VALUE` that goes before what is found; TOPIC * is all; may be repeated")
 	flags.StringVar(&f.configFile, "topic-configs", "", "with --from-logs: a `FILE` with lines TOPIC KEY=VALUE...")
 	flags.StringArrayVar(&f.partitions, "partitions", nil, "with --from-logs: `TOPIC=COUNT` where a topic had more partitions than are here; may be repeated")
@@ -107,7 +109,7 @@ func (f *fromLogsForm) run(cmd *cobra.Command, t adoptTarget) error {
 
 func (f *fromLogsForm) options(t adoptTarget) (fromlogs.Options, error) {
 	o := fromlogs.Options{
-		Dirs: t.dirs, MetadataDir: t.metadataDir, NodeID: f.nodeID, ClusterID: f.clusterID,
+		Dirs: t.dirs, MetadataDir: t.metadataDir, NodeID: f.nodeID, ClusterID: f.clusterID, ZooKeeper: f.zooKeeper,
 		Configs: map[string]map[string]string{}, Partitions: map[string]int32{}, Retention: retentionOf(t.properties),
 	}
 	var err error
@@ -160,6 +162,9 @@ func addTopicConfig(all map[string]map[string]string, topic, setting string) err
 	return nil
 }
 
+// maxTopicConfigs bounds the file of --topic-configs, in bytes.
+const maxTopicConfigs = 64 << 20
+
 // readTopicConfigs reads lines of a topic and its settings, apart by blanks; # begins a comment.
 func readTopicConfigs(name string, all map[string]map[string]string) error {
 	f, err := os.Open(name)
@@ -167,17 +172,20 @@ func readTopicConfigs(name string, all map[string]map[string]string) error {
 		return err
 	}
 	defer f.Close()
-	lines := bufio.NewScanner(f)
-	for n := 1; lines.Scan(); n++ {
-		text, _, _ := strings.Cut(lines.Text(), "#")
+	lines, err := textfile.Text(f, maxTopicConfigs)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	for n, line := range strings.Split(lines, "\n") {
+		text, _, _ := strings.Cut(line, "#")
 		fields := strings.Fields(text)
 		for i := 1; i < len(fields); i++ {
 			if err := addTopicConfig(all, fields[0], fields[i]); err != nil {
-				return fmt.Errorf("%s, line %d: %w", name, n, err)
+				return fmt.Errorf("%s, line %d: %w", name, n+1, err)
 			}
 		}
 	}
-	return lines.Err()
+	return nil
 }
 
 // checkTopicConfigs checks settings as a broker would; empty ones are taken away.
@@ -234,7 +242,7 @@ func printFromLogs(w io.Writer, p *fromlogs.Plan, o fromlogs.Options) error {
 	if err := t.write(w); err != nil {
 		return err
 	}
-	fmt.Fprintln(w, "\nSettings are told from samples of the logs; --topic-config and --topic-configs go before them.")
+	fmt.Fprintln(w, "\nSettings are ZooKeeper's, or told from samples of the logs; --topic-config and --topic-configs go before them.")
 	for _, n := range p.Notes {
 		fmt.Fprintf(w, "  - %s\n", n)
 	}

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/samsalog/samsa/internal/metadata"
@@ -208,7 +209,10 @@ func (p *Plan) fill(store *metadata.Store) error {
 }
 
 func (p *Plan) records() (out []stored.Message) {
-	largest := record.NoProducerID
+	out, largest := slices.Clone(p.recalled), record.NoProducerID
+	if block, ok := p.znodes["latest_producer_id_block"]; ok {
+		largest = block.BlockEnd
+	}
 	for _, t := range p.Topics {
 		out = append(out, &stored.TopicRecord{Name: t.Name, TopicID: t.ID})
 		for _, s := range t.Settings {

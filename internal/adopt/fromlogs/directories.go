@@ -50,6 +50,9 @@ func (p *Plan) directories() error {
 		p.NodeID = 1
 		p.note("no node id is told: it will be 1")
 	}
+	if err := p.readZooKeeper(); err != nil {
+		return err
+	}
 	if p.ClusterID == "" {
 		id, err := record.NewUUID(p.o.Rand)
 		if err != nil {

@@ -9,8 +9,8 @@
 // # Data in and out
 //
 // Names of partition directories, their small files and a sample of their batches in; a Plan out, for a person to read and
-// to change by Options. What ZooKeeper had and the files do not tell (users, ACLs, quotas, settings that leave no trace) is
-// lost, and the Plan says so.
+// to change by Options. Settings, users and quotas come from ZooKeeper's own files where they are at hand; the Plan says what is
+// lost.
 //
 // # Invariants
 //
@@ -20,8 +20,8 @@
 //     every broker takes for the remains of a deleted topic, and moved into place as a whole; then the meta.properties of
 //     its directory becomes one of version 1, which is the moment at which all changes. Before that the other directories
 //     get their ids, which no broker minds, and after it their version.
-//   - FLG-3: no record of a topic is lost by what was guessed: where the data is older than the retention that would hold,
-//     the topic keeps everything.
+//   - FLG-3: no record of a topic is lost by what was guessed: a topic whose settings nothing tells keeps everything, and so
+//     does one whose data is older than the broker's retention.
 //   - FLG-4: topic ids that a partition.metadata tells are kept.
 //
 // # Concurrency

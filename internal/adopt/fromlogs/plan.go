@@ -9,9 +9,11 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -36,6 +38,8 @@ type Options struct {
 	ClusterID string
 	// Controller is where an Apache Kafka that is started on the directories finds its controller.
 	Controller metadata.Endpoint
+	// ZooKeeper are dataDir and dataLogDir of a server that the cluster used; none: they are looked for near the metadata directory.
+	ZooKeeper []string
 	// Configs are settings of topics that go before what is found, by topic; those of "*" are for all topics that are
 	// not internal. An empty value takes a setting away.
 	Configs map[string]map[string]string
@@ -77,8 +81,15 @@ type Plan struct {
 	NextProducerID record.ProducerID `json:"nextProducerId"`
 	// Notes are what somebody should know before he says yes.
 	Notes []string `json:"notes"`
+	// ZooKeeper are the directories of the server whose files were read.
+	ZooKeeper []string `json:"zookeeper"`
 
 	o Options
+	// znodes are the cluster's nodes in ZooKeeper, defaults the settings of this broker there, and recalled the records that come
+	// of it besides those of topics.
+	znodes   map[string]znode
+	defaults map[string]string
+	recalled []stored.Message
 }
 
 // Directory is one log directory.
@@ -97,10 +108,14 @@ type Directory struct {
 type Topic struct {
 	Name string      `json:"name"`
 	ID   record.UUID `json:"id"`
-	// NewID: no partition tells it.
+	// NewID: nothing tells it.
 	NewID      bool         `json:"newId"`
 	Partitions []*Partition `json:"partitions"`
 	Settings   []Setting    `json:"settings"`
+
+	// had is the number of partitions in ZooKeeper, told the settings there; nil: they are not known.
+	had  int32
+	told map[string]string
 }
 
 // Partition is one that the metadata will have.
@@ -149,7 +164,7 @@ func Make(ctx context.Context, o Options) (*Plan, error) {
 	return p, nil
 }
 
-// identify gives a topic the id that its partitions tell, or a new one (FLG-4).
+// identify gives a topic the id that its partitions tell, or ZooKeeper, or a new one (FLG-4).
 func (p *Plan) identify(t *Topic) (err error) {
 	for _, x := range t.Partitions {
 		switch {
@@ -160,7 +175,7 @@ func (p *Plan) identify(t *Topic) (err error) {
 			return fmt.Errorf("%w: partitions of topic %s have the ids %s and %s (%s); move away what is left of the older one", ErrDisagree, t.Name, t.ID, x.id, x.Dir)
 		}
 	}
-	if t.ID.IsZero() {
+	if p.recall(t); t.ID.IsZero() {
 		t.NewID = true
 		t.ID, err = record.NewUUID(p.o.Rand)
 	}
@@ -169,7 +184,7 @@ func (p *Plan) identify(t *Topic) (err error) {
 
 // complete adds the partitions that have no directory: numbers have no gaps.
 func (p *Plan) complete(t *Topic) {
-	count := t.Partitions[len(t.Partitions)-1].Number + 1
+	count := max(t.had, t.Partitions[len(t.Partitions)-1].Number+1)
 	count = max(count, p.counted(t, count), p.o.Partitions[t.Name])
 	have := map[int32]*Partition{}
 	for _, x := range t.Partitions {
@@ -240,11 +255,10 @@ func (t *Topic) set(values map[string]string, why string) {
 
 // tell adds what holds for the directories as a whole.
 func (p *Plan) tell() {
-	for _, d := range p.Directories {
-		if d.Era == "zookeeper" {
-			p.note("what only ZooKeeper knew is not in the directories and is lost: ACLs, SCRAM users, quotas, and settings of topics that leave no trace in their logs; set them again")
-			break
-		}
+	if p.znodes != nil {
+		p.note("ZooKeeper's files in %s were read; ACLs, delegation tokens and topics of which no partition is here are not taken from them", strings.Join(p.ZooKeeper, ", "))
+	} else if slices.ContainsFunc(p.Directories, func(d Directory) bool { return d.Era == "zookeeper" }) {
+		p.note("what only ZooKeeper knew is not in the directories and is lost: ACLs, SCRAM users, quotas, and settings of topics that leave no trace in their logs; set them again, or name ZooKeeper's own files with --zookeeper DIR")
 	}
 	for _, d := range p.Directories {
 		for _, path := range d.Aside {

@@ -72,12 +72,12 @@ func TestPlanOfAZooKeeperDirectory(t *testing.T) {
 	for name, want := range map[string]string{
 		"__consumer_offsets":  "cleanup.policy=compact compression.type=producer segment.bytes=104857600",
 		"__transaction_state": "cleanup.policy=compact compression.type=uncompressed min.insync.replicas=1 segment.bytes=104857600 unclean.leader.election.enable=false",
-		"appendtime":          "message.timestamp.type=LogAppendTime",
+		"appendtime":          "message.timestamp.type=LogAppendTime retention.ms=-1",
 		"compacted":           "cleanup.policy=compact",
-		"old-0.9.0-none":      "retention.ms=-1", // no timestamps: as old as it gets
-		"old-0.10.2-none":     "",
-		"txn":                 "", // what transactions leave are no holes
-		"empty":               "",
+		"old-0.9.0-none":      "retention.ms=-1",
+		"old-0.10.2-none":     "retention.ms=-1",
+		"txn":                 "retention.ms=-1", // what transactions leave are no holes
+		"empty":               "retention.ms=-1",
 	} {
 		x, settings := topic(t, p, name)
 		if settings != want {

@@ -1,22 +1,36 @@
 package fromlogs
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/millis"
 	"github.com/samsalog/samsa/storage"
 )
 
 // settle works out a topic's settings from its partitions.
 func (p *Plan) settle(t *Topic) {
+	if t.told != nil {
+		p.settleAsTold(t)
+		return
+	}
 	if s := internalSettings(t.Name); s != nil {
 		t.set(s, "Kafka's own setting of this topic")
 		return
 	}
 	compacted, evidence := t.compacted()
 	t.policy(compacted, evidence)
-	p.retention(t, compacted)
+	switch { // FLG-3
+	case t.value("cleanup.policy") == "compact":
+	case compacted:
+		t.add("retention.ms", "-1", "how long records were kept does not show")
+	case p.o.Retention >= 0:
+		t.add("retention.ms", "-1", "nothing tells how long records were kept, or whether it was to be compacted")
+	}
 	if t.all(func(x *Partition) bool { return x.appendTime }) {
 		t.add("message.timestamp.type", "LogAppendTime", "the newest batches carry the time of their appending")
 	}
@@ -77,27 +91,46 @@ func (t *Topic) policy(compacted bool, evidence string) {
 	t.add("cleanup.policy", "compact", evidence)
 }
 
-// retention keeps everything where the default would delete something (FLG-3).
-func (p *Plan) retention(t *Topic, compacted bool) {
+// value is that of a setting, "" if the topic has none.
+func (t *Topic) value(key string) string {
 	for _, s := range t.Settings {
-		if s.Key == "cleanup.policy" && s.Value == "compact" {
-			return
+		if s.Key == key {
+			return s.Value
 		}
 	}
-	if compacted {
-		t.add("retention.ms", "-1", "how long records were kept does not show")
-		return
+	return ""
+}
+
+const minInsync = "min.insync.replicas"
+
+// settleAsTold gives a topic the settings that ZooKeeper has. What the broker's own file set for all topics is not among them (FLG-3).
+func (p *Plan) settleAsTold(t *Topic) {
+	t.set(p.usable(t.Name, config.TopicKeys(), t.told), "from ZooKeeper")
+	if v := t.value(minInsync); v != "" && v != "1" {
+		t.add(minInsync, "1", "it was "+v+", and there is one node now")
 	}
-	if p.o.Retention < 0 {
-		return
+	if t.value("remote.storage.enable") != "" {
+		t.add("remote.storage.enable", "", "")
+		p.note("%s: remote.storage.enable is left out: there is no tiered storage", t.Name)
 	}
-	before := p.o.Now().Add(-p.o.Retention)
-	for _, x := range t.Partitions {
-		// Messages of magic 0 have no time: their files' time would count.
-		if x.oldest >= 0 && time.UnixMilli(x.oldestMs).Before(before) {
-			t.add("retention.ms", "-1", fmt.Sprintf("records are older than %v, which would be deleted at once", p.o.Retention))
-			return
-		}
+	if t.value("cleanup.policy") == "" && p.defaults["log.cleanup.policy"] == "" && t.all(func(x *Partition) bool { return x.wasCleaned }) {
+		t.add("retention.ms", "-1", "it was compacted, which ZooKeeper does not tell: the broker's own file may have")
+	}
+	c := config.Layers{Cluster: p.defaults}.TopicConfig(t.told)
+	kept := p.o.Retention
+	if cmp.Or(t.value("retention.ms"), p.defaults["log.retention.ms"]) != "" {
+		kept = millis.Duration(c.RetentionMs)
+	}
+	// Messages of magic 0 have no time: their files' time would count.
+	old := func(x *Partition) bool {
+		return x.Dir != "" && x.oldest >= 0 && p.o.Now().Sub(time.UnixMilli(x.oldestMs)) > kept
+	}
+	switch own := t.value("retention.ms"); {
+	case !c.CleanupDelete || kept < 0 || own == "-1" || !slices.ContainsFunc(t.Partitions, old):
+	case own == "":
+		t.add("retention.ms", "-1", fmt.Sprintf("records are older than %v, which would be deleted at once", kept))
+	default:
+		p.note("%s: records are older than its retention.ms, and a broker deletes them; --topic-config %s:retention.ms=-1 keeps them", t.Name, t.Name)
 	}
 }
 
