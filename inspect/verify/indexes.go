@@ -115,6 +115,7 @@ func (c *checker) openIndexes(i int, s *SegmentState) (*indexes, error) {
 			return nil, err
 		}
 		switch {
+		case s.Log == 0 && !s.Sealed && !c.facts.Clean: // Kafka makes them when they are first needed
 		case f.suffix == segment.OffsetIndexSuffix && !c.facts.Deleting && !c.bare():
 			s.BadIndex = true
 			c.out(about(IndexMissing, Warning, f.c.path, "the offset index is missing", "A broker reads the whole segment at its next start to make it anew"))

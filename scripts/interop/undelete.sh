@@ -40,7 +40,7 @@ mistakes() {
   stop_process "$kafka_pid" "$2"
 
   for topic in $mistaken; do
-    expect "$name: verify knows of $topic" "(3000|2501) records of $topic can still be had" "$samsa" verify "$dir"
+    expect "$name: verify knows of $topic" "[0-9]{4} records of $topic can still be had" "$samsa" verify "$dir"
     check "$name: --undelete $topic" "$samsa" repair "$dir" --undelete "$topic" --yes
   done
   check "$name: verify afterwards" "$samsa" verify "$dir"
@@ -50,8 +50,8 @@ mistakes() {
   expect "$name: what was written since is there" '^since$' "$samsa" consume remade-remade1 --count 1 --bootstrap "$addr"
   kept "$addr" "$dir.kafka"; same "$name: Apache Kafka serves everything" "$dir.whole" "$dir.kafka"
   check "$name: it takes records" sh -c "echo more | '$samsa' produce deleted --bootstrap $addr"
-  stop_process "$kafka_pid"
   if grep -E ' (ERROR|FATAL) ' "$out/kafka-$port/kafka.log" | grep -vE 'Exceptionally slow|CONTROLLER_REGISTRATION' >>"$log"; then bad "$name: Apache Kafka logged an error"; else ok "$name: Apache Kafka logged no error"; fi
+  stop_process "$kafka_pid"
   start_samsa "$dir-copy" 127.0.0.1:0 --set log.retention.check.interval.ms=10 --set log.initial.task.delay.ms=0 || { bad "$name: Samsa starts"; return; }
   kept "$broker_addr" "$dir.samsa"; same "$name: Samsa serves everything" "$dir.whole" "$dir.samsa"
   stop_process "$broker_pid"

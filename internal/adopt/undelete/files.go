@@ -37,6 +37,9 @@ func (p *planner) smallFiles() error {
 			return err
 		}
 		forgotten := len(x.epochs) > 0 && (len(known) == 0 || known[0].StartOffset > x.epochs[0].StartOffset)
+		if forgotten && len(known) > 0 {
+			x.epochsFrom = known[0].StartOffset
+		}
 		for _, e := range known {
 			if e.Epoch > x.epoch() {
 				x.epochs = append(x.epochs, e)

@@ -29,6 +29,8 @@ type partition struct {
 	files    map[string]bool
 	segments []span
 	epochs   []epoch.Entry
+	// epochsFrom is where the file of leader epochs begins. It follows the log start at once, the checkpoint within a minute.
+	epochsFrom record.Offset
 }
 
 // span is what the headers of a segment tell.
@@ -117,6 +119,8 @@ func (s *span) add(h *record.Header, start record.Offset) {
 	}
 	s.next, s.newestMs = h.NextOffset(), max(s.newestMs, h.MaxTimestamp)
 }
+
+func (s span) around(o record.Offset) bool { return s.base < o && o < s.next }
 
 // total is all segments as one.
 func (p *partition) total() (sum span) {

@@ -95,6 +95,23 @@ func TestRetentionOfTheBroker(t *testing.T) {
 	d.serves(served{"pay": "10 retention.bytes=-1 retention.ms=-1"}, "log.retention.hours=1")
 }
 
+// A Kafka that is killed has neither written the log start yet, nor the indexes of an empty segment.
+func TestKilledBeforeTheCheckpoint(t *testing.T) {
+	d := newDisks(t)
+	d.serve(func(b broker) { b.create(5); b.deleteRecords(3); b.retired(0) })
+	for path := range d.files("/") {
+		if strings.HasSuffix(path, "log-start-offset-checkpoint") || strings.HasSuffix(path, "cleanshutdown") {
+			must(t, d.fs.Remove(path))
+		} else if stem, ok := strings.CutSuffix(path, "4.log"); ok {
+			testarchive.Put(t, d.fs, stem+"5.log", nil)
+		}
+	}
+	_, err := d.undelete("pay")
+	must(t, err)
+	d.sound()
+	d.serves(served{"pay": "10"})
+}
+
 func TestStoppedBeforeRetentionCame(t *testing.T) {
 	d := newDisks(t)
 	d.serve(func(b broker) { b.create(5); b.alter("retention.ms", "1") }, "log.initial.task.delay.ms=3600000")
@@ -134,6 +151,23 @@ func TestSnapshotsAndATornEnd(t *testing.T) {
 	_, err := d.undelete("pay")
 	must(t, err, d.undo())
 	d.same(before)
+	_, err = d.undelete("pay")
+	must(t, err)
+	d.serves(served{"pay": "10 flush.ms=7"})
+}
+
+// In a cluster of some age only a snapshot tells how the topic was made.
+func TestMetadataLogWithoutItsBegin(t *testing.T) {
+	const log = "/a/__cluster_metadata-0/%020d.log"
+	d := newDisks(t)
+	d.serve(func(b broker) { b.create(5, "flush.ms=7") })
+	made, err := metadata.Look(d.fs, "/a", "")
+	must(t, err)
+	begin := len(testarchive.Get(t, d.fs, fmt.Sprintf(log, 0)))
+	d.serve(func(broker) {}, "metadata.log.max.record.bytes.between.snapshots=1")
+	d.serve(func(b broker) { b.delete() })
+	testarchive.Put(t, d.fs, fmt.Sprintf(log, made.EndOffset), testarchive.Get(t, d.fs, fmt.Sprintf(log, 0))[begin:])
+	must(t, d.fs.Remove(fmt.Sprintf(log, 0)))
 	_, err = d.undelete("pay")
 	must(t, err)
 	d.serves(served{"pay": "10 flush.ms=7"})

@@ -61,7 +61,7 @@ func (p *planner) unexplained(t *topic) bool {
 	}
 	return slices.ContainsFunc(t.partitions, func(x *partition) bool {
 		// Only DeleteRecords has a log start within a segment.
-		asked := slices.ContainsFunc(x.segments, func(s span) bool { return s.base < x.start && x.start < s.next })
+		asked := slices.ContainsFunc(x.segments, func(s span) bool { return s.around(x.start) || s.around(x.epochsFrom) })
 		return x.total().deleted && !asked
 	})
 }
