@@ -251,6 +251,8 @@ func edges() []edge {
 		{"internal/adopt", "internal/adopt/undelete", "deleted records that can still be had"},
 		{"internal/cli", "internal/adopt/undelete", "repair --undelete"},
 		{"internal/samedir", "vfs", "whether two names are one file"},
+		{"internal/config", "internal/samedir", "two spellings of one directory"},
+		{"internal/config", "vfs", "where those are compared"},
 		{"inspect/repair", "internal/samedir", "two spellings of one directory"},
 		{"inspect/verify", "internal/samedir", "two spellings of one directory"},
 		{"internal/cli", "internal/samedir", "two spellings of one directory"},

@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/samsalog/samsa/internal/adopt"
+	"github.com/samsalog/samsa/internal/samedir"
+	"github.com/samsalog/samsa/vfs"
 )
 
 // adoptTarget is what all forms of adopt are told.
@@ -74,6 +76,8 @@ compaction deletes segments. A broker must not be running for --save and --yes.`
 					return err
 				}
 			}
+			t.dirs = samedir.Once(vfs.NewOS(), t.dirs...)
+			t.metadataDir = samedir.AsIn(vfs.NewOS(), t.dirs, t.metadataDir)
 			if len(t.dirs) == 0 && (form == nil || form.needsDirs()) {
 				return usagef("name the log directories of the node, or its settings with --config FILE")
 			}

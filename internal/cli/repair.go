@@ -82,7 +82,7 @@ that was interrupted is continued by the same command.`,
 			case f.undo != "":
 				return undoRepair(cmd, f.undo)
 			}
-			return f.run(cmd, args[0])
+			return f.run(cmd, inLogDir(args[0]))
 		},
 	}
 	flags := cmd.Flags()

@@ -73,7 +73,7 @@ func logDirsOf(paths []string) []string {
 	dirs := make([]string, len(paths))
 	for i, path := range paths {
 		if dirs[i] = filepath.Clean(path); verify.IsPartition(vfs.NewOS(), path) {
-			dirs[i] = filepath.Join(path, "..")
+			dirs[i] = filepath.Join(inLogDir(path), "..")
 		}
 	}
 	return dirs

@@ -9,6 +9,7 @@ import (
 
 	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/vfs"
 )
 
 // warn tells what is odd about settings.
@@ -25,6 +26,7 @@ func (o *serveOptions) printSettings(w io.Writer, logger *slog.Logger, c samsa.C
 	if err := config.Place(props, c.Dirs, c.Listen, samsa.DefaultListen); err != nil {
 		return err
 	}
+	warn(logger, config.OneSpelling(vfs.NewOS(), props))
 	_, warnings, err := config.Load(props)
 	warn(logger, warnings)
 	if err != nil {

@@ -52,6 +52,7 @@ func runVerify(cmd *cobra.Command, o verify.Options, args []string, asJSON, quie
 	defer bar.done()
 	o.Progress = bar.add
 	var total verify.Summary
+	args = onceEach(args)
 	o.Others = args
 	for _, path := range args {
 		o.Path, o.Metadata = path, besides(cmd.Context(), path, args)

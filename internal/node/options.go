@@ -55,6 +55,7 @@ func (o *Options) static() (*config.Static, []config.Warning, error) {
 	if props["log.dirs"] == "" && props["log.dir"] == "" {
 		return nil, nil, errNoDirs
 	}
+	twice := config.OneSpelling(o.FS, props)
 	if o.ReadOnly {
 		maps.Copy(props, readOnlyProperties())
 		if err := o.asFound(props); err != nil {
@@ -64,7 +65,8 @@ func (o *Options) static() (*config.Static, []config.Warning, error) {
 	if props["node.id"] == "" && props["broker.id"] == "" {
 		props["node.id"] = o.nodeOf(props)
 	}
-	return config.Load(props)
+	static, warnings, err := config.Load(props)
+	return static, append(warnings, twice...), err
 }
 
 // nodeOf is the number of a node that no setting gives one: whose directory it is, or 1 for a new one.
