@@ -316,9 +316,13 @@ func TestTwinsAreLeftAlone(t *testing.T) {
 	putFile(t, mem, "/more/meta.properties", 0o644, []byte("version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n"))
 	before := filesOf(t, mem, "/data/rolled-0")
 	maps.Copy(before, filesOf(t, mem, "/more/rolled-0"))
-	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{"/data", "/more"}, Listen: "127.0.0.1:0", FS: mem})
+	var told lines
+	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{"/data", "/more"}, Listen: "127.0.0.1:0", FS: mem, Logger: slog.New(slog.NewTextHandler(&told, nil))})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if strings.Contains(told.String(), "have no directory here") {
+		t.Errorf("it has two: %s", told.String())
 	}
 	ends, err := kadm.NewClient(clientOf(t, b)).ListEndOffsets(t.Context(), "rolled", "trimmed")
 	if o, _ := ends.Lookup("rolled", 0); err != nil || o.Err == nil {
