@@ -205,6 +205,11 @@ func expectationOf(r *kgo.Record) expectation {
 // readAll reads a topic up to its end as the isolation level shows it.
 func readAll(t *testing.T, b *samsa.Broker, topic string, isolation kgo.IsolationLevel) []*kgo.Record {
 	t.Helper()
+	return slices.DeleteFunc(readWithMarkers(t, b, topic, isolation), func(r *kgo.Record) bool { return r.Attrs.IsControl() })
+}
+
+func readWithMarkers(t *testing.T, b *samsa.Broker, topic string, isolation kgo.IsolationLevel) []*kgo.Record {
+	t.Helper()
 	cl := clientOf(t, b, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(isolation), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.KeepControlRecords())
 	list := kadm.NewClient(cl).ListEndOffsets
 	if isolation == kgo.ReadCommitted() {
@@ -234,9 +239,7 @@ func readAll(t *testing.T, b *samsa.Broker, topic string, isolation kgo.Isolatio
 			if end, ok := left[r.Partition]; ok && r.Offset >= end-1 {
 				delete(left, r.Partition)
 			}
-			if !r.Attrs.IsControl() {
-				out = append(out, r)
-			}
+			out = append(out, r)
 		})
 	}
 	return out

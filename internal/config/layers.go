@@ -99,8 +99,16 @@ func dynamic(layer map[string]string, d *Definition) (Value, bool) {
 		return Value{}, false
 	}
 	v, err := d.Parse(raw)
+	if err != nil && (d.Name == "segment.bytes" || d.Name == "log.segment.bytes") {
+		old, reason := parse(d.Type, raw)
+		return old, reason == "" && old.Int >= leastSegmentOfKafka3
+	}
 	return v, err == nil
 }
+
+// leastSegmentOfKafka3 was raised to 1 MiB by KIP-1030. What was stored before still holds: with the default in its place a topic
+// would grow to 1 GiB whatever its retention.bytes.
+const leastSegmentOfKafka3 = 14
 
 // raw returns the text and the source of the value of d.
 func (l Layers) raw(d *Definition) (*string, Source) {
