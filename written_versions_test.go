@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/samsalog/samsa"
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
@@ -131,12 +131,12 @@ func eachStored(t *testing.T, mem *vfs.Mem, dir string, visit func(record.Record
 		if !strings.HasSuffix(e.Name(), ".log") && !strings.HasSuffix(e.Name(), ".checkpoint") {
 			continue
 		}
-		f, err := logfile.Open(mem, dir+"/"+e.Name())
+		f, err := logscan.Open(mem, dir+"/"+e.Name())
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := logfile.NewReader(f, 0, f.SizeInBytes)
-		r.Depth = logfile.Records
+		r := logscan.NewReader(f, 0, f.SizeInBytes)
+		r.Depth = logscan.Records
 		for r.Next() && r.Valid() {
 			if r.Header().IsControl() {
 				continue

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -120,7 +121,7 @@ func (d *dumper) problem(path string, err error) {
 
 // open opens a file for reading and returns its size; of a compressed one that of what is in it.
 func (d *dumper) open(path string) (vfs.File, int64, error) {
-	f, err := logfile.Open(d.FS, path)
+	f, err := logscan.Open(d.FS, path)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -92,7 +93,7 @@ func (x *indexFile) batchAt(pos int64, limit int) (*record.Header, error) {
 	if x.log == nil || pos < 0 {
 		return nil, nil
 	}
-	r := logfile.NewReader(x.log, pos, min(x.logSize, pos+int64(limit)))
+	r := logscan.NewReader(x.log, pos, min(x.logSize, pos+int64(limit)))
 	if r.NextHeader() {
 		return r.Header(), nil
 	}
@@ -192,7 +193,7 @@ func (d *dumper) positions(x *indexFile) ([]logfile.OffsetEntry, error) {
 
 // compareTime compares a time index entry with the batch that holds its offset.
 func (d *dumper) compareTime(x *indexFile, positions []logfile.OffsetEntry, e logfile.TimeEntry, last int64) error {
-	r := logfile.NewReader(x.log, floorPosition(positions, e.Offset), x.logSize)
+	r := logscan.NewReader(x.log, floorPosition(positions, e.Offset), x.logSize)
 	for r.NextHeader() {
 		if int64(r.Header().LastOffset()) < e.Offset {
 			r.Skip()

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -86,11 +86,11 @@ func (d *dumper) log(path, typ string) error {
 	if err != nil {
 		return err
 	}
-	r := logfile.NewReader(f, start, end)
+	r := logscan.NewReader(f, start, end)
 	defer r.Close()
-	r.Depth = logfile.Headers
+	r.Depth = logscan.Headers
 	if d.DeepIteration || d.Select != nil {
-		r.Depth = logfile.Records
+		r.Depth = logscan.Records
 	}
 	last := int64(-1) // Kafka counts from -1, so a log that begins elsewhere reports a gap
 	if start > 0 {
@@ -115,7 +115,7 @@ func (d *dumper) log(path, typ string) error {
 const unknownLast = math.MinInt64
 
 // batches prints batches up to where the reader stops; true: the rest is beyond what is wanted.
-func (d *dumper) batches(path string, r *logfile.Reader, last *int64) (beyond bool) {
+func (d *dumper) batches(path string, r *logscan.Reader, last *int64) (beyond bool) {
 	for r.Next() {
 		if d.Progress != nil {
 			d.Progress(int64(r.Header().SizeInBytes))
@@ -143,7 +143,7 @@ func (d *dumper) batches(path string, r *logfile.Reader, last *int64) (beyond bo
 
 // tail looks at what stopped the walk through a log. A tail of zeros is no damage: preallocated segments have
 // one, and a broker cuts it off when it opens the log. Kafka's tool stops working there.
-func (d *dumper) tail(path string, r *logfile.Reader) error {
+func (d *dumper) tail(path string, r *logscan.Reader) error {
 	var corrupt *record.CorruptError
 	if !errors.As(r.Err(), &corrupt) {
 		return r.Err()
@@ -156,7 +156,7 @@ func (d *dumper) tail(path string, r *logfile.Reader) error {
 }
 
 // records dumps the records of the current batch.
-func (d *dumper) records(path string, r *logfile.Reader, last *int64) error {
+func (d *dumper) records(path string, r *logscan.Reader, last *int64) error {
 	rs := r.Records(d.MaxRecordBytes)
 	defer rs.Close()
 	for rs.Next() {
@@ -179,7 +179,7 @@ func (d *dumper) records(path string, r *logfile.Reader, last *int64) error {
 }
 
 // record prints one record.
-func (d *dumper) record(path string, r *logfile.Reader, line *recordLine) {
+func (d *dumper) record(path string, r *logscan.Reader, line *recordLine) {
 	if r.Header().IsControl() {
 		c := parseControl(line.Key, line.Value)
 		line.control = &c

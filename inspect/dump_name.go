@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -79,7 +79,7 @@ func (d *dumper) firstOffset(path string) (int64, error) {
 		return 0, err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, size)
+	r := logscan.NewReader(f, 0, size)
 	defer r.Close()
 	if !r.Next() || !r.Valid() {
 		return 0, errors.Join(r.Err(), fmt.Errorf("%s: %w: it does not begin with a whole batch", path, record.ErrCorruptBatch))

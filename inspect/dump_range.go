@@ -7,8 +7,9 @@ import (
 	"path/filepath"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -81,7 +82,7 @@ func (d *dumper) where(h *record.Header) int {
 }
 
 // selected prints the records of a batch that are wanted, with their batch; nothing if there is none.
-func (d *dumper) selected(path string, r *logfile.Reader, line batchLine) {
+func (d *dumper) selected(path string, r *logscan.Reader, line batchLine) {
 	rs := r.Records(d.MaxRecordBytes)
 	defer rs.Close()
 	printed := false
@@ -114,7 +115,7 @@ func (d *dumper) inRange(r *record.Record) bool {
 }
 
 // followed waits for more of the last file; false: there is none to wait for.
-func (d *dumper) followed(r *logfile.Reader, f vfs.File) bool {
+func (d *dumper) followed(r *logscan.Reader, f vfs.File) bool {
 	if d.Follow == nil || !d.last || r.Err() != nil && !errors.Is(r.Err(), record.ErrCorruptBatch) {
 		return false
 	}
@@ -161,11 +162,11 @@ func directory(fsys vfs.FS, dir string, from, to *Bound) (files []string, err er
 		if from != nil && !from.IsTime && i+1 < len(list.Segments) && list.Segments[i+1].Base <= from.Value || to != nil && !to.IsTime && s.Base >= to.Value {
 			continue
 		}
-		files = append(files, list.Path(s.Base, segment.LogSuffix))
+		files = append(files, list.Path(s.Base, layout.LogSuffix))
 		for _, x := range []struct {
 			size   int64
 			suffix string
-		}{{s.Index, segment.OffsetIndexSuffix}, {s.Time, segment.TimeIndexSuffix}, {s.Txn, segment.TxnIndexSuffix}} {
+		}{{s.Index, layout.OffsetIndexSuffix}, {s.Time, layout.TimeIndexSuffix}, {s.Txn, layout.TxnIndexSuffix}} {
 			if whole && x.size >= 0 {
 				files = append(files, list.Path(s.Base, x.suffix))
 			}

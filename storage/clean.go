@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/millis"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/index"
@@ -101,7 +102,7 @@ func (c *Cleaning) Producers() []producer.Entry { return c.l.Producers() }
 // Create makes an empty segment to write into. It is not part of the log, and a start removes it.
 func (c *Cleaning) Create(base record.Offset) (*segment.Segment, error) {
 	o := c.l.segmentOptions(base)
-	o.State, o.PreallocateBytes = segment.CleanedSuffix, 0
+	o.State, o.PreallocateBytes = layout.CleanedSuffix, 0
 	return segment.Create(o)
 }
 
@@ -133,7 +134,7 @@ func (c *Cleaning) Replace(fresh, old []*segment.Segment) error {
 		return errors.Join(err, discard(fresh))
 	}
 	for _, s := range slices.Backward(fresh) {
-		if err := s.SetState(segment.SwapSuffix); err != nil {
+		if err := s.SetState(layout.SwapSuffix); err != nil {
 			return l.failUnlessShort("swapping in a compacted segment", errors.Join(err, discard(fresh)))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/epoch"
@@ -86,7 +87,7 @@ func (l *Log) loadTopicID(created bool) error {
 		l.topicID = l.o.TopicID
 		return nil
 	}
-	path := l.path(checkpoint.PartitionMetadataFile)
+	path := l.path(layout.PartitionMetadataFile)
 	id, err := checkpoint.ReadPartitionMetadata(l.o.FS, path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, checkpoint.ErrFormat) && checkpoint.CouldName(l.o.FS, path, l.o.TopicID):

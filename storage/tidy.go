@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/index"
 	"github.com/samsalog/samsa/storage/segment"
@@ -29,7 +30,7 @@ func (f file) empty() bool {
 
 // found is an entry of the directory that belongs to a segment.
 type found struct {
-	segment.Name
+	layout.File
 	name string // as it is called now
 	size int64
 }
@@ -53,13 +54,13 @@ func (l *Log) tidy(entries []fs.DirEntry) ([]file, error) {
 func (l *Log) listing(entries []fs.DirEntry) ([]found, error) {
 	var list []found
 	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), segment.DeletedSuffix) && !strings.HasSuffix(e.Name(), ".checkpoint"+segment.DeletedSuffix) {
+		if strings.HasSuffix(e.Name(), layout.DeletedSuffix) && !strings.HasSuffix(e.Name(), ".checkpoint"+layout.DeletedSuffix) {
 			if err := l.remove(e.Name()); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		name, ok := segment.ParseName(e.Name())
+		name, ok := layout.ParseFile(e.Name())
 		if !ok || e.IsDir() {
 			continue
 		}
@@ -77,15 +78,15 @@ func (l *Log) listing(entries []fs.DirEntry) ([]found, error) {
 func (l *Log) dropLeftovers(list []found) ([]found, error) {
 	unfinished := record.Offset(-1)
 	for _, f := range list {
-		if f.State == segment.CleanedSuffix && (unfinished < 0 || f.Base < unfinished) {
+		if f.State == layout.CleanedSuffix && (unfinished < 0 || f.Base < unfinished) {
 			unfinished = f.Base
 		}
 	}
 	return l.removeIf(list, func(f found) bool {
 		switch f.State {
-		case segment.CleanedSuffix, segment.TmpSuffix:
+		case layout.CleanedSuffix, layout.TmpSuffix:
 			return true
-		case segment.SwapSuffix:
+		case layout.SwapSuffix:
 			return unfinished >= 0 && f.Base >= unfinished
 		}
 		return false
@@ -125,7 +126,7 @@ func (l *Log) finishSwaps(list []found) ([]found, error) {
 	}
 	replaced := map[record.Offset]bool{} // also where a replacement is empty, so that it has no range
 	for _, f := range list {
-		if f.State == segment.SwapSuffix && f.Suffix == segment.LogSuffix {
+		if f.State == layout.SwapSuffix && f.Suffix == layout.LogSuffix {
 			replaced[f.Base] = true
 		}
 	}
@@ -137,10 +138,10 @@ func (l *Log) finishSwaps(list []found) ([]found, error) {
 	}
 	swapped := false
 	for i, f := range list {
-		if f.State != segment.SwapSuffix {
+		if f.State != layout.SwapSuffix {
 			continue
 		}
-		final := segment.FileName(f.Base, f.Suffix)
+		final := layout.FileName(f.Base, f.Suffix)
 		if err := l.o.FS.Rename(l.path(f.name), l.path(final)); err != nil {
 			return nil, err
 		}
@@ -160,7 +161,7 @@ func (l *Log) finishSwaps(list []found) ([]found, error) {
 func (l *Log) swapRange(list []found) (from, to record.Offset, err error) {
 	from = -1
 	for _, f := range list {
-		if f.State != segment.SwapSuffix || f.Suffix != segment.LogSuffix {
+		if f.State != layout.SwapSuffix || f.Suffix != layout.LogSuffix {
 			continue
 		}
 		next, err := l.swapEnd(f)
@@ -190,7 +191,7 @@ func (l *Log) dropSnapshots(from, to record.Offset) error {
 	}
 	for _, e := range entries {
 		digits, ok := strings.CutSuffix(e.Name(), ".snapshot")
-		name, parsed := segment.ParseName(digits + segment.LogSuffix)
+		name, parsed := layout.ParseFile(digits + layout.LogSuffix)
 		if ok && parsed && name.Base > from && name.Base < to {
 			if err := l.remove(e.Name()); err != nil {
 				return err
@@ -204,7 +205,7 @@ func (l *Log) dropSnapshots(from, to record.Offset) error {
 func (l *Log) pair(list []found) ([]file, error) {
 	var files []file
 	for _, f := range list {
-		if f.Suffix == segment.LogSuffix {
+		if f.Suffix == layout.LogSuffix {
 			files = append(files, file{base: f.Base, size: f.size})
 		}
 	}
@@ -215,7 +216,7 @@ func (l *Log) pair(list []found) ([]file, error) {
 		return 1
 	})
 	_, err := l.removeIf(list, func(f found) bool {
-		if f.Suffix == segment.LogSuffix {
+		if f.Suffix == layout.LogSuffix {
 			return false
 		}
 		i, ok := slices.BinarySearchFunc(files, f.Base, func(a file, b record.Offset) int { return int(min(max(a.base-b, -1), 1)) })
@@ -223,15 +224,15 @@ func (l *Log) pair(list []found) ([]file, error) {
 			return true
 		}
 		switch f.Suffix {
-		case segment.OffsetIndexSuffix:
+		case layout.OffsetIndexSuffix:
 			files[i].index = true
 			files[i].indexCut = files[i].indexCut || f.size%index.OffsetEntrySize != 0
 			files[i].indexBytes += f.size
-		case segment.TimeIndexSuffix:
+		case layout.TimeIndexSuffix:
 			files[i].timeIndex = true
 			files[i].indexCut = files[i].indexCut || f.size%index.TimeEntrySize != 0
 			files[i].indexBytes += f.size
-		case segment.TxnIndexSuffix:
+		case layout.TxnIndexSuffix:
 			files[i].txnIndex = true
 			files[i].txnIndexCut = f.size == 0 || f.size%index.TxnEntrySize != 0
 		}

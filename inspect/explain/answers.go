@@ -12,8 +12,9 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -157,9 +158,9 @@ func (p *Partition) OffsetAnswer(target int64) (Answer, error) {
 		return Answer{}, fmt.Errorf("offset %d lies at or behind the log's end, %d", target, p.LogEnd)
 	}
 	s := p.Segments[i]
-	l.set(facts{"segment": s, "file": p.list.Path(s.Base, segment.LogSuffix)})
+	l.set(facts{"segment": s, "file": p.list.Path(s.Base, layout.LogSuffix)})
 	l.add("offset %d of %s", target, p.Name)
-	l.add("  segment   %s (%d of %d), %s, offsets %d to %d", filepath.Base(p.list.Path(s.Base, segment.LogSuffix)), i+1, len(p.Segments), size(s.Bytes), s.Base, s.End-1)
+	l.add("  segment   %s (%d of %d), %s, offsets %d to %d", filepath.Base(p.list.Path(s.Base, layout.LogSuffix)), i+1, len(p.Segments), size(s.Bytes), s.Base, s.End-1)
 	from, err := p.indexEntry(&l, s.Base, target)
 	if err != nil {
 		return Answer{}, err
@@ -175,8 +176,8 @@ const warmEntries = 8192 / logfile.OffsetEntrySize
 
 // indexEntry finds the entry that a lookup meets.
 func (p *Partition) indexEntry(l *lines, base, target int64) (int64, error) {
-	path := p.list.Path(base, segment.OffsetIndexSuffix)
-	f, err := logfile.Open(p.fs, path)
+	path := p.list.Path(base, layout.OffsetIndexSuffix)
+	f, err := logscan.Open(p.fs, path)
 	if errors.Is(err, fs.ErrNotExist) {
 		l.add("  index     missing: the segment is read from its start")
 		return 0, nil
@@ -215,12 +216,12 @@ func (p *Partition) indexEntry(l *lines, base, target int64) (int64, error) {
 
 // batch finds the batch and the record.
 func (p *Partition) batch(l *lines, s Segment, target, from int64) error {
-	f, err := logfile.Open(p.fs, p.list.Path(s.Base, segment.LogSuffix))
+	f, err := logscan.Open(p.fs, p.list.Path(s.Base, layout.LogSuffix))
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, from, f.SizeInBytes)
+	r := logscan.NewReader(f, from, f.SizeInBytes)
 	defer r.Close()
 	for passed := 0; r.NextHeader(); passed++ {
 		if int64(r.Header().LastOffset()) < target {
@@ -249,7 +250,7 @@ func right(ok bool) string {
 	return "WRONG"
 }
 
-func (p *Partition) record(l *lines, r *logfile.Reader, target int64) {
+func (p *Partition) record(l *lines, r *logscan.Reader, target int64) {
 	rs := r.Records(0)
 	defer rs.Close()
 	for n := 1; rs.Next(); n++ {

@@ -12,9 +12,10 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/storage/producer"
 	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
@@ -86,14 +87,14 @@ func Load(ctx context.Context, fsys vfs.FS, dir string) (*Partition, error) {
 }
 
 func (p *Partition) checkpoints(parent string) {
-	n, err := logdir.ParseName(p.Name)
+	n, err := layout.ParseDir(p.Name)
 	if err != nil {
 		return
 	}
 	for _, c := range []struct {
 		file string
 		into *int64
-	}{{checkpoint.LogStartFile, &p.LogStart}, {checkpoint.HighWatermarkFile, &p.HighWatermark}, {checkpoint.CleanerOffsetsFile, &p.Cleaned}} {
+	}{{layout.LogStartFile, &p.LogStart}, {layout.HighWatermarkFile, &p.HighWatermark}, {layout.CleanerOffsetsFile, &p.Cleaned}} {
 		all, err := checkpoint.ReadOffsets(p.fs, filepath.Join(parent, c.file))
 		if o, ok := all[n.TopicPartition]; ok && err == nil {
 			*c.into = int64(o)
@@ -103,18 +104,18 @@ func (p *Partition) checkpoints(parent string) {
 
 // segment walks the headers of one segment.
 func (p *Partition) segment(s logfile.Segment, active bool, state *producer.State) error {
-	path := p.list.Path(s.Base, segment.LogSuffix)
+	path := p.list.Path(s.Base, layout.LogSuffix)
 	info, err := p.fs.Stat(path)
 	if err != nil {
 		return err
 	}
-	f, err := logfile.Open(p.fs, path)
+	f, err := logscan.Open(p.fs, path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	out := Segment{Base: s.Base, End: s.Base, Bytes: f.SizeInBytes, Largest: -1, First: -1, ModTime: info.ModTime(), Active: active}
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	for r.NextHeader() {
 		h := *r.Header()
@@ -163,8 +164,8 @@ func Partitions(fsys vfs.FS, dir, topic string) ([]string, error) {
 	}
 	var all []string
 	for _, name := range verify.Partitions(entries) {
-		n, err := logdir.ParseName(name)
-		if err == nil && n.Kind == logdir.Current && (n.TopicPartition.Topic == topic || name == topic) {
+		n, err := layout.ParseDir(name)
+		if err == nil && n.Kind == layout.Current && (n.TopicPartition.Topic == topic || name == topic) {
 			all = append(all, filepath.Join(dir, name))
 		}
 	}

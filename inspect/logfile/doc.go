@@ -3,8 +3,8 @@
 //
 // # What it owns
 //
-// Reader, the walk through the batches of a segment and over damage in it; File, a file whose pages do not push others out
-// of the page cache; Entries, the walk through fixed-size entries of an index; and the listing of a partition directory.
+// The listing of a partition directory, and Entries, the walk through fixed-size entries of an index. Reader and File offer the
+// engine's sequential reader to other programs.
 //
 // # Data in and out
 //
@@ -13,12 +13,6 @@
 // # Invariants
 //
 //   - LGF-1: nothing is ever written, locked or renamed.
-//   - LGF-2: memory holds a few pieces of a file, what a bounded part of their records expands to, and one batch, whatever sizes the
-//     file claims: a length that is longer than usual is believed once the checksum has shown it to be right. However many are
-//     wrong, the file is read for that no more than once.
-//   - LGF-3: pages of a File that were in the page cache before it was opened stay there; those that it brought in go. Where
-//     the first missing page lies in the middle of a file, some of those behind it may count as having been there.
-//   - LGF-4: goroutines that read ahead end before Close returns.
 //
 // # Concurrency
 //

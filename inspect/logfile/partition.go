@@ -7,15 +7,15 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/samsalog/samsa/storage/segment"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // Names of what else lies in a partition directory.
 const (
-	SnapshotSuffix   = ".snapshot"
-	CheckpointSuffix = ".checkpoint"
-	QuorumStateFile  = "quorum-state"
+	SnapshotSuffix   = layout.SnapshotSuffix
+	CheckpointSuffix = layout.CheckpointSuffix
+	QuorumStateFile  = layout.QuorumStateFile
 )
 
 // Partition is the listing of a partition directory at one moment.
@@ -66,7 +66,7 @@ func List(fsys vfs.FS, dir string) (*Partition, error) {
 			p.Unknown = append(p.Unknown, e.Name())
 			continue
 		}
-		if n, ok := segment.ParseName(e.Name()); ok && n.State == "" {
+		if n, ok := layout.ParseFile(e.Name()); ok && n.State == "" {
 			size := int64(-1)
 			if info, err := e.Info(); err == nil {
 				size = info.Size()
@@ -101,11 +101,11 @@ func List(fsys vfs.FS, dir string) (*Partition, error) {
 
 func (s *Segment) field(suffix string) *int64 {
 	switch suffix {
-	case segment.LogSuffix:
+	case layout.LogSuffix:
 		return &s.Log
-	case segment.OffsetIndexSuffix:
+	case layout.OffsetIndexSuffix:
 		return &s.Index
-	case segment.TimeIndexSuffix:
+	case layout.TimeIndexSuffix:
 		return &s.Time
 	default:
 		return &s.Txn
@@ -116,13 +116,13 @@ func (s *Segment) field(suffix string) *int64 {
 func (p *Partition) other(e fs.DirEntry) {
 	name := e.Name()
 	switch stem, ext := strings.TrimSuffix(name, filepath.Ext(name)), filepath.Ext(name); {
-	case name == segment.LeaderEpochFile:
+	case name == layout.LeaderEpochFile:
 		p.LeaderEpochs = true
-	case name == segment.PartitionMetadataFile:
+	case name == layout.PartitionMetadataFile:
 		p.Metadata = true
 	case name == QuorumStateFile:
 		p.Quorum = true
-	case slices.Contains([]string{segment.DeletedSuffix, segment.CleanedSuffix, segment.SwapSuffix, segment.TmpSuffix, ".part"}, ext):
+	case slices.Contains([]string{layout.DeletedSuffix, layout.CleanedSuffix, layout.SwapSuffix, layout.TmpSuffix, ".part"}, ext):
 		p.Leftovers = append(p.Leftovers, name)
 	case ext == SnapshotSuffix:
 		if n, err := strconv.ParseInt(stem, 10, 64); err == nil && n >= 0 {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/samsalog/samsa/inspect/internal/testdir"
+	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -108,5 +109,30 @@ func TestParseEntries(t *testing.T) {
 func TestOpenMissing(t *testing.T) {
 	if _, err := Open(vfs.NewMem(), "/none.log"); err == nil || !strings.Contains(err.Error(), "none.log") {
 		t.Error(err)
+	}
+}
+
+func open(t *testing.T, b []byte) *File {
+	t.Helper()
+	fsys := vfs.NewMem()
+	testdir.Put(t, fsys, "/x", b)
+	f, err := Open(fsys, "/x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { f.Close() })
+	return f
+}
+
+func TestReaderHasItsDepth(t *testing.T) {
+	b := record.NewBuilder(record.DefaultBuilderOptions())
+	b.Append(1, nil, nil, nil)
+	f := open(t, b.Build())
+	for depth, bytes := range map[Depth]int64{Batches: f.SizeInBytes, Headers: 0} {
+		r := NewReader(f, 0, f.SizeInBytes)
+		if r.Depth = depth; !r.Next() || !r.Valid() || int64(len(r.Batch())) != bytes || r.Next() {
+			t.Errorf("depth %d: %d bytes, %v", depth, len(r.Batch()), r.Err())
+		}
+		r.Close()
 	}
 }

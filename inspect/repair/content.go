@@ -11,21 +11,20 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // indexes makes the offset and time index of a segment anew.
 func (j *journal) indexes(dir string, base int64) error {
 	list := &logfile.Partition{Dir: dir}
-	offsets, times, err := indexContent(j.fs, list.Path(base, segment.LogSuffix), base)
+	offsets, times, err := indexContent(j.fs, list.Path(base, layout.LogSuffix), base)
 	if err != nil {
 		return err
 	}
-	return errors.Join(j.replace(list.Path(base, segment.OffsetIndexSuffix), "index from the log", offsets),
-		j.replace(list.Path(base, segment.TimeIndexSuffix), "time index from the log", times))
+	return errors.Join(j.replace(list.Path(base, layout.OffsetIndexSuffix), "index from the log", offsets),
+		j.replace(list.Path(base, layout.TimeIndexSuffix), "time index from the log", times))
 }
 
 // txnIndexes makes the transaction indexes of a partition anew, where they differ.
@@ -39,7 +38,7 @@ func (j *journal) txnIndexes(dir string) error {
 		return err
 	}
 	for _, s := range list.Segments {
-		path, want := list.Path(s.Base, segment.TxnIndexSuffix), all[s.Base]
+		path, want := list.Path(s.Base, layout.TxnIndexSuffix), all[s.Base]
 		have, err := readFile(j.fs, path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist) && len(want) == 0 || err == nil && string(have) == string(want):
@@ -78,7 +77,7 @@ func readFile(fsys vfs.FS, path string) ([]byte, error) {
 // checkpoints plans the offset checkpoints of a log directory: lines that can be read are kept, offsets behind the end of
 // their log are lowered to it.
 func (p *planner) checkpoints() error {
-	for _, name := range []string{checkpoint.RecoveryPointFile, checkpoint.LogStartFile, checkpoint.HighWatermarkFile, checkpoint.CleanerOffsetsFile} {
+	for _, name := range []string{layout.RecoveryPointFile, layout.LogStartFile, layout.HighWatermarkFile, layout.CleanerOffsetsFile} {
 		path := filepath.Join(p.o.Dir, name)
 		b, err := readFile(p.o.FS, path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -90,7 +89,7 @@ func (p *planner) checkpoints() error {
 		_, broken := checkpoint.ReadOffsets(p.o.FS, path)
 		lines, changed := p.goodLines(string(b))
 		why := "offsets that lie behind the end of their log are lowered to it"
-		if name == checkpoint.RecoveryPointFile && p.raise(&lines) {
+		if name == layout.RecoveryPointFile && p.raise(&lines) {
 			why = "what lies behind the holes has been checked: a broker that was not stopped in order would drop it at its next start"
 			changed = true
 		}
@@ -114,8 +113,8 @@ func (p *planner) raise(lines *[]string) bool {
 	raised := map[string]string{} // entries by their partition
 	var order []string
 	for _, s := range p.states {
-		n, err := logdir.ParseName(filepath.Base(s.List.Dir))
-		if err != nil || n.Kind != logdir.Current || s.Facts.Raft || !s.Hole || s.Facts.Clean || s.Facts.RecoveryPoint < 0 || s.Facts.RecoveryPoint >= s.LogEnd {
+		n, err := layout.ParseDir(filepath.Base(s.List.Dir))
+		if err != nil || n.Kind != layout.Current || s.Facts.Raft || !s.Hole || s.Facts.Clean || s.Facts.RecoveryPoint < 0 || s.Facts.RecoveryPoint >= s.LogEnd {
 			continue
 		}
 		entry := fmt.Sprintf("%s %d", n.TopicPartition.Topic, n.TopicPartition.Partition)
@@ -135,7 +134,7 @@ func (p *planner) raise(lines *[]string) bool {
 func (p *planner) flush() error {
 	for _, s := range p.raised {
 		for _, g := range s.Segments {
-			f, err := p.o.FS.OpenFile(s.List.Path(g.Base, segment.LogSuffix), os.O_RDWR, 0)
+			f, err := p.o.FS.OpenFile(s.List.Path(g.Base, layout.LogSuffix), os.O_RDWR, 0)
 			if err != nil {
 				return err
 			}

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -147,10 +147,10 @@ func (o *Options) candidates(ctx context.Context) (first []movable, queues []que
 	if err != nil {
 		return nil, nil, err
 	}
-	marks, _ := checkpoint.ReadOffsets(o.FS, filepath.Join(o.Dir, checkpoint.HighWatermarkFile)) // one that cannot be read bounds nothing
+	marks, _ := checkpoint.ReadOffsets(o.FS, filepath.Join(o.Dir, layout.HighWatermarkFile)) // one that cannot be read bounds nothing
 	for _, e := range entries {
-		n, err := logdir.ParseName(e.Name())
-		if err != nil || !e.IsDir() || e.Name() == metadataDir {
+		n, err := layout.ParseDir(e.Name())
+		if err != nil || !e.IsDir() || e.Name() == layout.MetadataDir {
 			continue
 		}
 		if err := ctx.Err(); err != nil {
@@ -161,11 +161,11 @@ func (o *Options) candidates(ctx context.Context) (first []movable, queues []que
 			return nil, nil, err
 		}
 		switch n.Kind {
-		case logdir.Deleted:
+		case layout.Deleted:
 			if m, ok := o.whole(list); ok {
 				first = append(first, m)
 			}
-		case logdir.Current:
+		case layout.Current:
 			if paths := leftovers(list); len(paths) > 0 {
 				first = append(first, o.movable(paths, "files that a broker would remove at its next start"))
 			}
@@ -181,7 +181,7 @@ func (o *Options) candidates(ctx context.Context) (first []movable, queues []que
 // keepers tells which partitions keep all their segments: those of compacted and internal topics, and those of which nobody
 // knows whether they are compacted.
 func (o *Options) keepers() (func(record.TopicPartition) bool, error) {
-	cleaned, err := checkpoint.ReadOffsets(o.FS, filepath.Join(o.Dir, checkpoint.CleanerOffsetsFile))
+	cleaned, err := checkpoint.ReadOffsets(o.FS, filepath.Join(o.Dir, layout.CleanerOffsetsFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -213,7 +213,7 @@ func (o *Options) movable(paths []string, why string) movable {
 	m := movable{files: paths, why: why}
 	for _, path := range paths {
 		info, err := o.FS.Stat(path)
-		if ext := filepath.Ext(path); err == nil && ext != segment.OffsetIndexSuffix && ext != segment.TimeIndexSuffix {
+		if ext := filepath.Ext(path); err == nil && ext != layout.OffsetIndexSuffix && ext != layout.TimeIndexSuffix {
 			m.bytes += info.Size()
 		}
 	}
@@ -241,8 +241,8 @@ func (o *Options) sealed(list *logfile.Partition, mark record.Offset, known bool
 		if i+1 == len(list.Segments) || known && list.Segments[i+1].Base > int64(mark) {
 			break
 		}
-		paths := []string{list.Path(s.Base, segment.LogSuffix)}
-		for suffix, size := range map[string]int64{segment.OffsetIndexSuffix: s.Index, segment.TimeIndexSuffix: s.Time, segment.TxnIndexSuffix: s.Txn} {
+		paths := []string{list.Path(s.Base, layout.LogSuffix)}
+		for suffix, size := range map[string]int64{layout.OffsetIndexSuffix: s.Index, layout.TimeIndexSuffix: s.Time, layout.TxnIndexSuffix: s.Txn} {
 			if size >= 0 {
 				paths = append(paths, list.Path(s.Base, suffix))
 			}
@@ -264,7 +264,7 @@ func (o *Options) sealed(list *logfile.Partition, mark record.Offset, known bool
 // stamp is the largest timestamp of a segment as its time index has it, else the file's time, in ms.
 func (o *Options) stamp(list *logfile.Partition, s logfile.Segment) int64 {
 	if s.Time >= logfile.TimeEntrySize {
-		f, err := logfile.Open(o.FS, list.Path(s.Base, segment.TimeIndexSuffix))
+		f, err := logscan.Open(o.FS, list.Path(s.Base, layout.TimeIndexSuffix))
 		if err == nil {
 			defer f.Close()
 			raw := make([]byte, logfile.TimeEntrySize)
@@ -276,7 +276,7 @@ func (o *Options) stamp(list *logfile.Partition, s logfile.Segment) int64 {
 			}
 		}
 	}
-	info, err := o.FS.Stat(list.Path(s.Base, segment.LogSuffix))
+	info, err := o.FS.Stat(list.Path(s.Base, layout.LogSuffix))
 	if err != nil {
 		return 0
 	}

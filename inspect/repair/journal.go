@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/vfs"
@@ -63,7 +64,6 @@ type span struct {
 
 // Names of journals and of the files that belong to them. Brokers pass over such files.
 const (
-	prefix        = ".samsa-repair-"
 	journalSuffix = ".journal"
 )
 
@@ -96,7 +96,7 @@ func Journals(fsys vfs.FS, dir string) ([]string, error) {
 	}
 	var all []string
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), prefix) && strings.HasSuffix(e.Name(), journalSuffix) {
+		if strings.HasPrefix(e.Name(), layout.RepairPrefix) && strings.HasSuffix(e.Name(), journalSuffix) {
 			all = append(all, filepath.Join(dir, e.Name()))
 		}
 	}
@@ -141,7 +141,7 @@ func absolute(dir string) string {
 
 func createJournal(fsys vfs.FS, dir, home string, now time.Time) (*journal, error) {
 	stamp := now.UTC().Format("20060102T150405.000000000")
-	j := &journal{fs: fsys, dir: dir, home: home, lines: &lines{name: prefix + strings.ReplaceAll(stamp, ".", "-")}}
+	j := &journal{fs: fsys, dir: dir, home: home, lines: &lines{name: layout.RepairPrefix + strings.ReplaceAll(stamp, ".", "-")}}
 	f, err := fsys.OpenFile(j.own(j.name+journalSuffix), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return nil, err

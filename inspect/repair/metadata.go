@@ -5,10 +5,9 @@ import (
 	"path/filepath"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // Metadata is what the metadata log says, as far as a repair asks.
@@ -39,7 +38,7 @@ func (p *planner) ask() error {
 	}
 	m, err := p.o.Metadata()
 	if err != nil {
-		p.tell(verify.Unread(filepath.Join(p.o.Dir, metadataDir), fmt.Errorf("topics cannot be looked up: %w", err)))
+		p.tell(verify.Unread(filepath.Join(p.o.Dir, layout.MetadataDir), fmt.Errorf("topics cannot be looked up: %w", err)))
 		return nil
 	}
 	if m == nil {
@@ -51,8 +50,6 @@ func (p *planner) ask() error {
 	}
 	return nil
 }
-
-const metadataDir = "__cluster_metadata-0"
 
 func index(m *Metadata) *known {
 	k := &known{Metadata: m, node: checkpoint.NoNodeID, byName: map[string]*Topic{}, byID: map[record.UUID]*Topic{}}
@@ -71,8 +68,8 @@ func (k *known) belongs(t *Topic, n int32) bool {
 
 // idOf is the id of the topic of a partition directory: what the metadata log says, or else what the directories of other
 // partitions of the topic do.
-func (p *planner) idOf(n logdir.Name) (id record.UUID, from string) {
-	if n.TopicPartition.Topic+"-0" == metadataDir {
+func (p *planner) idOf(n layout.Dir) (id record.UUID, from string) {
+	if n.TopicPartition.Topic+"-0" == layout.MetadataDir {
 		return metadataTopicID(), "which is the same everywhere"
 	}
 	if p.known != nil {
@@ -82,11 +79,11 @@ func (p *planner) idOf(n logdir.Name) (id record.UUID, from string) {
 		return record.UUID{}, ""
 	}
 	for _, s := range p.states {
-		other, err := logdir.ParseName(filepath.Base(s.List.Dir))
-		if err != nil || other.Kind != logdir.Current || other.TopicPartition.Topic != n.TopicPartition.Topic || s.BadMetadata {
+		other, err := layout.ParseDir(filepath.Base(s.List.Dir))
+		if err != nil || other.Kind != layout.Current || other.TopicPartition.Topic != n.TopicPartition.Topic || s.BadMetadata {
 			continue
 		}
-		have, err := checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(s.List.Dir, segment.PartitionMetadataFile))
+		have, err := checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(s.List.Dir, layout.PartitionMetadataFile))
 		if err != nil || !id.IsZero() && have != id {
 			return record.UUID{}, ""
 		}
@@ -97,8 +94,8 @@ func (p *planner) idOf(n logdir.Name) (id record.UUID, from string) {
 
 // identity gives a partition its topic id again.
 func (p *planner) identity(s *verify.State) {
-	n, err := logdir.ParseName(filepath.Base(absolute(s.List.Dir)))
-	if !s.BadMetadata || err != nil || n.Kind != logdir.Current || p.cleared[s.List.Dir] {
+	n, err := layout.ParseDir(filepath.Base(absolute(s.List.Dir)))
+	if !s.BadMetadata || err != nil || n.Kind != layout.Current || p.cleared[s.List.Dir] {
 		return
 	}
 	if id, from := p.idOf(n); !id.IsZero() {
@@ -107,7 +104,7 @@ func (p *planner) identity(s *verify.State) {
 }
 
 func (p *planner) setID(dir string, id record.UUID, from string) {
-	path := filepath.Join(dir, segment.PartitionMetadataFile)
+	path := filepath.Join(dir, layout.PartitionMetadataFile)
 	p.mended[path] = true
 	p.add("replace", path, -1, -1, fmt.Sprintf("the topic id is %v, %s", id, from), func(j *journal) error {
 		return j.replace(path, "topic id", checkpoint.PartitionMetadata(id))

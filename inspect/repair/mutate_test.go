@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/internal/testdir"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
@@ -267,7 +268,7 @@ func serves(t *testing.T, fsys *vfs.Mem, clean bool, m mutation, before string, 
 func kept(t *testing.T, fsys vfs.FS, content string) bool {
 	t.Helper()
 	for path, b := range testdir.Tree(t, fsys, "/data") {
-		if strings.HasPrefix(filepath.Base(path), prefix) && strings.Contains(b, content) {
+		if strings.HasPrefix(filepath.Base(path), layout.RepairPrefix) && strings.Contains(b, content) {
 			return true
 		}
 	}

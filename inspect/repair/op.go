@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/samsalog/samsa/storage/segment"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -120,7 +120,7 @@ func (j *journal) bringBack(o op) error {
 		return nil
 	}
 	if !exists(j.fs, path) {
-		part := path + segment.TmpSuffix
+		part := path + layout.TmpSuffix
 		f, err := j.fs.OpenFile(part, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
 		if err != nil {
 			return err

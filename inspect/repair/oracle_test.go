@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -16,7 +17,7 @@ type verifyFinding = verify.Finding
 // directory tells of what was there: offsets in text files have no checksum, and a log that ends at an earlier batch, above
 // everything that was ever noted of it, is a log.
 func matters(m mutation, clean bool, before, after string, log string) string {
-	rebuilt := !clean || strings.Contains(m.path, metadataDir) // nobody trusts the indexes of the metadata log
+	rebuilt := !clean || strings.Contains(m.path, layout.MetadataDir) // nobody trusts the indexes of the metadata log
 	if rebuilt && strings.HasSuffix(m.path, "index") && (padded(before, after) || len(after)%12 == 0 && strings.HasPrefix(before, after)) {
 		return "" // as a killed broker leaves the indexes of an active segment, but for their length; of a sealed one it is found
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/inspect/internal/own"
-	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -28,12 +28,12 @@ func (p *planner) ownRecords(s *verify.State, path string) bool {
 
 // copyReadable copies a file of batches without its unreadable records.
 func copyReadable(fsys vfs.FS, path string, to vfs.File) error {
-	f, err := logfile.Open(fsys, path)
+	f, err := logscan.Open(fsys, path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	log, out := own.At(filepath.Dir(path)), bufio.NewWriterSize(io.NewOffsetWriter(to, 0), copyStep)
 	end := int64(0)

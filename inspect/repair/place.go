@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 )
 
 // misplaced sets right what the next start of a broker would set aside although the metadata log has a place for it: a directory
@@ -46,7 +46,7 @@ func (p *planner) misplaced() error {
 // rival reports whether another directory has the id and the number of a partition: then a person has to choose.
 func (p *planner) rival(f *verify.Forecast, id record.UUID, n int32) bool {
 	return slices.ContainsFunc(f.Places, func(x verify.Place) bool {
-		return x.ID == id && x.Of.TopicPartition.Partition == n && x.Of.Kind != logdir.Deleted
+		return x.ID == id && x.Of.TopicPartition.Partition == n && x.Of.Kind != layout.Deleted
 	})
 }
 

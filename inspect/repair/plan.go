@@ -11,8 +11,8 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/samedir"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -166,7 +166,7 @@ func (p *planner) partition(dir string, s *verify.State) {
 		txns = txns || s.Segments[i].BadTxn || len(s.Segments[i].Damage) > 0
 	}
 	if txns {
-		p.add("rebuild", filepath.Join(dir, "*"+segment.TxnIndexSuffix), -1, -1, "transaction indexes are made anew from the markers", func(j *journal) error { return j.txnIndexes(dir) })
+		p.add("rebuild", filepath.Join(dir, "*"+layout.TxnIndexSuffix), -1, -1, "transaction indexes are made anew from the markers", func(j *journal) error { return j.txnIndexes(dir) })
 	}
 	for _, name := range s.List.Orphans {
 		path := filepath.Join(dir, name)
@@ -177,7 +177,7 @@ func (p *planner) partition(dir string, s *verify.State) {
 		p.add("move", path, -1, -1, "a producer snapshot that is wrong; a broker takes an older one and reads the log from there", func(j *journal) error { return j.move(path, "wrong snapshot") })
 	}
 	if s.BadEpochs {
-		path := filepath.Join(dir, segment.LeaderEpochFile)
+		path := filepath.Join(dir, layout.LeaderEpochFile)
 		var b strings.Builder
 		fmt.Fprintf(&b, "0\n%d\n", len(s.Epochs))
 		for _, e := range s.Epochs {
@@ -197,7 +197,7 @@ func (p *planner) partition(dir string, s *verify.State) {
 // there before is needed to finish it.
 func leftovers(list *logfile.Partition) (paths []string) {
 	for _, name := range list.Leftovers {
-		if filepath.Ext(name) == segment.SwapSuffix {
+		if filepath.Ext(name) == layout.SwapSuffix {
 			return nil
 		}
 		paths = append(paths, filepath.Join(list.Dir, name))
@@ -207,7 +207,7 @@ func leftovers(list *logfile.Partition) (paths []string) {
 
 // segment plans for one segment: headers first, then what is no batch, then the indexes.
 func (p *planner) segment(s *verify.State, g *verify.SegmentState) {
-	path := s.List.Path(g.Base, segment.LogSuffix)
+	path := s.List.Path(g.Base, layout.LogSuffix)
 	for _, x := range g.Patches {
 		p.add("patch", path, x.Position, int64(len(x.New)), "a header field that no checksum covers is set to what the batches around say", func(j *journal) error {
 			return j.patch(path, "header field", x.Position, x.Old, x.New)
@@ -232,7 +232,7 @@ func (p *planner) segment(s *verify.State, g *verify.SegmentState) {
 		})
 	}
 	if rewritten := p.ownRecords(s, path); rewritten || g.BadIndex || g.BadTime || len(g.Damage) > 0 || len(g.Patches) > 0 {
-		p.add("rebuild", strings.TrimSuffix(path, segment.LogSuffix)+".{index,timeindex}", -1, -1, "the indexes are made anew from the log; no records are touched", func(j *journal) error {
+		p.add("rebuild", strings.TrimSuffix(path, layout.LogSuffix)+".{index,timeindex}", -1, -1, "the indexes are made anew from the log; no records are touched", func(j *journal) error {
 			return j.indexes(s.List.Dir, g.Base)
 		})
 	}

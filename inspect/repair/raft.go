@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // raft plans for what only the metadata log has: snapshots and quorum-state.
@@ -29,7 +29,7 @@ func (p *planner) raft(s *verify.State) {
 		}
 	}
 	if s.BadQuorum {
-		path := filepath.Join(s.List.Dir, logfile.QuorumStateFile)
+		path := filepath.Join(s.List.Dir, layout.QuorumStateFile)
 		p.mended[path] = true
 		why := "the node forgets for whom it voted; it goes on with the newest epoch of its log. Of several controllers start this one when the others have a leader"
 		p.add("move", path, -1, -1, why, func(j *journal) error { return j.move(path, "wrong quorum-state") })
@@ -57,7 +57,7 @@ func (p *planner) spare(s *verify.State) bool {
 
 // snapshotEnd is the offset that a metadata snapshot stands for: <offset>-<epoch>.checkpoint.
 func snapshotEnd(name string) (int64, bool) {
-	offset, _, ok := strings.Cut(strings.TrimSuffix(name, logfile.CheckpointSuffix), "-")
+	offset, _, ok := strings.Cut(strings.TrimSuffix(name, layout.CheckpointSuffix), "-")
 	end, err := strconv.ParseInt(offset, 10, 64)
 	return end, ok && err == nil
 }

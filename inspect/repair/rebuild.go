@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/producer"
 	"github.com/samsalog/samsa/storage/segment"
@@ -15,12 +17,12 @@ const indexInterval = 4096
 
 // indexContent is the offset and the time index of a segment as Kafka's recovery makes them, with the final time entry.
 func indexContent(fsys vfs.FS, path string, base int64) (offsets, times []byte, err error) {
-	f, err := logfile.Open(fsys, path)
+	f, err := logscan.Open(fsys, path)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	indexed, largest, largestAt, last := int64(0), int64(-1), int64(0), int64(-1)
 	entry := func() {
@@ -62,7 +64,7 @@ func txnContent(fsys vfs.FS, list *logfile.Partition) (map[int64][]byte, error) 
 		}
 	}
 	for _, s := range list.Segments {
-		raw, err := segmentTxns(fsys, list.Path(s.Base, segment.LogSuffix), state)
+		raw, err := segmentTxns(fsys, list.Path(s.Base, layout.LogSuffix), state)
 		if err != nil {
 			return nil, err
 		}
@@ -72,12 +74,12 @@ func txnContent(fsys vfs.FS, list *logfile.Partition) (map[int64][]byte, error) 
 }
 
 func segmentTxns(fsys vfs.FS, path string, state *producer.State) (raw []byte, err error) {
-	f, err := logfile.Open(fsys, path)
+	f, err := logscan.Open(fsys, path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	for r.NextHeader() {
 		if !r.Header().HasProducerID() {

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/inspect/verify"
-	"github.com/samsalog/samsa/storage/checkpoint"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -21,9 +21,6 @@ var (
 	ErrUnfinished = errors.New("an undo was interrupted; run it again")
 )
 
-// lockFile is what a broker locks in each log directory.
-const lockFile = ".lock"
-
 // root is where lock and journal lie: the log directory, or a partition directory that lies in none.
 func root(fsys vfs.FS, dir string) string {
 	if !verify.IsPartition(fsys, dir) {
@@ -33,7 +30,7 @@ func root(fsys vfs.FS, dir string) string {
 	if abs, err := filepath.Abs(dir); err == nil && dir == "." {
 		parent = filepath.Dir(abs)
 	}
-	if exists(fsys, filepath.Join(parent, checkpoint.MetaPropertiesFile)) {
+	if exists(fsys, filepath.Join(parent, layout.MetaPropertiesFile)) {
 		return parent
 	}
 	return dir
@@ -41,7 +38,7 @@ func root(fsys vfs.FS, dir string) string {
 
 // lock takes the lock; the function returned gives it back, and removes the file if it was not there before.
 func lock(fsys vfs.FS, dir string) (func() error, error) {
-	path := filepath.Join(dir, lockFile)
+	path := filepath.Join(dir, layout.LockFile)
 	had := exists(fsys, path)
 	l, err := fsys.Lock(path)
 	if errors.Is(err, vfs.ErrLocked) {

@@ -9,8 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/samsalog/samsa/inspect/logfile"
-	"github.com/samsalog/samsa/storage/checkpoint"
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // Change is a step of a plan that the caller makes: see Options.Script.
@@ -104,7 +103,7 @@ func (j *journal) witness() error {
 }
 
 func (j *journal) quorumState() ([]byte, error) {
-	state, err := readFile(j.fs, filepath.Join(j.dir, metadataDir, logfile.QuorumStateFile))
+	state, err := readFile(j.fs, filepath.Join(j.dir, layout.MetadataDir, layout.QuorumStateFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -124,7 +123,7 @@ func (j *journal) untouched() error {
 		return errServedSince
 	}
 	for _, dir := range j.others {
-		if !exists(j.fs, filepath.Join(dir, checkpoint.MetaPropertiesFile)) {
+		if !exists(j.fs, filepath.Join(dir, layout.MetaPropertiesFile)) {
 			return fmt.Errorf("the repair worked in %s too, which is no log directory now", dir)
 		}
 	}

@@ -8,18 +8,17 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // stray brings a replica back that was set aside although the metadata log speaks of it: the topic with its id exists, has the
 // partition, and has it on this node and in this directory. Where a broker has begun an empty log meanwhile, that goes; where
 // both hold records, a person has to choose.
 func (p *planner) stray(s *verify.State) {
-	n, err := logdir.ParseName(filepath.Base(absolute(s.List.Dir)))
-	if err != nil || n.Kind != logdir.Stray || p.known == nil {
+	n, err := layout.ParseDir(filepath.Base(absolute(s.List.Dir)))
+	if err != nil || n.Kind != layout.Stray || p.known == nil {
 		return
 	}
 	topic, found := p.strayTopic(s, n)
@@ -27,7 +26,7 @@ func (p *planner) stray(s *verify.State) {
 		return
 	}
 	tp := record.TopicPartition{Topic: topic.Name, Partition: n.TopicPartition.Partition}
-	target := filepath.Join(p.o.Dir, logdir.FormatName(tp, logdir.Current, record.UUID{}))
+	target := filepath.Join(p.o.Dir, layout.FormatDir(tp, layout.Current, record.UUID{}))
 	current := p.state(target)
 	switch {
 	case current == nil && exists(p.o.FS, target): // it cannot be read
@@ -53,8 +52,8 @@ func (p *planner) stray(s *verify.State) {
 
 // strayTopic is the topic that a stray belongs to; found: by the id in it. Without one the name counts, unless it may have been
 // cut short.
-func (p *planner) strayTopic(s *verify.State, n logdir.Name) (topic *Topic, found bool) {
-	id, err := checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(s.List.Dir, segment.PartitionMetadataFile))
+func (p *planner) strayTopic(s *verify.State, n layout.Dir) (topic *Topic, found bool) {
+	id, err := checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(s.List.Dir, layout.PartitionMetadataFile))
 	switch {
 	case err == nil && !id.IsZero():
 		return p.known.byID[id], true

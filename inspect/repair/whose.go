@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 )
 
 // whose plans for a meta.properties that is lost or does not say whose directory this is. It is written again only where
@@ -25,7 +25,7 @@ func (p *planner) whose() {
 	if _, err := verify.ReadMeta(p.o.FS, p.o.Dir); err == nil {
 		return
 	}
-	path := filepath.Join(p.o.Dir, checkpoint.MetaPropertiesFile)
+	path := filepath.Join(p.o.Dir, layout.MetaPropertiesFile)
 	w := &witnesses{planner: p, held: map[record.UUID]string{}}
 	w.hear()
 	meta, why, err := w.verdict()
@@ -114,7 +114,7 @@ func (w *witnesses) hear() {
 
 // remains takes in the lines of the file that are whole. Only ids that look like Kafka's count: others may have been cut.
 func (w *witnesses) remains() {
-	b, err := readFile(w.o.FS, filepath.Join(w.o.Dir, checkpoint.MetaPropertiesFile))
+	b, err := readFile(w.o.FS, filepath.Join(w.o.Dir, layout.MetaPropertiesFile))
 	if err != nil || len(b) > mostRemains {
 		return
 	}
@@ -228,12 +228,12 @@ func (k *known) has(node int32) bool {
 // here visits the partitions in this directory that the metadata log knows, and counts them.
 func (w *witnesses) here(visit func(t *Topic, partition int32)) (n int) {
 	for _, s := range w.states {
-		name, err := logdir.ParseName(filepath.Base(absolute(s.List.Dir)))
-		if err != nil || name.Kind != logdir.Current || s.Facts.Raft {
+		name, err := layout.ParseDir(filepath.Base(absolute(s.List.Dir)))
+		if err != nil || name.Kind != layout.Current || s.Facts.Raft {
 			continue
 		}
 		t := w.known.byName[name.TopicPartition.Topic]
-		id, err := checkpoint.ReadPartitionMetadata(w.o.FS, filepath.Join(s.List.Dir, checkpoint.PartitionMetadataFile))
+		id, err := checkpoint.ReadPartitionMetadata(w.o.FS, filepath.Join(s.List.Dir, layout.PartitionMetadataFile))
 		if t == nil || err == nil && id != t.ID {
 			continue
 		}
@@ -249,7 +249,7 @@ func (w *witnesses) metadataDir(node int32) {
 	if w.known == nil {
 		return
 	}
-	if id := w.known.Voters[node]; !id.IsReserved() && exists(w.o.FS, filepath.Join(w.o.Dir, metadataDir)) {
+	if id := w.known.Voters[node]; !id.IsReserved() && exists(w.o.FS, filepath.Join(w.o.Dir, layout.MetadataDir)) {
 		w.dir.add(id.String(), "in which the node votes")
 	}
 	votes := map[record.UUID]int{}

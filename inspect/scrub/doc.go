@@ -19,7 +19,7 @@
 //
 // # Concurrency
 //
-// One goroutine per Scrubber, which Close waits for, besides those of logfile.Reader. Status may be called from anywhere.
+// One goroutine per Scrubber, which Close waits for, besides those of logscan.Reader. Status may be called from anywhere.
 //
 // # Format
 //

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // File is the name of the file in a log directory that says how far the scrub of it is. Brokers pass over it.
-const File = ".samsa-scrub"
+const File = layout.ScrubFile
 
 // Place is where a directory stands: one JSON object in File.
 type Place struct {
@@ -53,8 +53,8 @@ func (p Place) Findings() (warnings, errors int64) {
 
 // current leaves out partitions that are being deleted, copied, or were set aside.
 func current(name string) bool {
-	n, err := logdir.ParseName(name)
-	return err == nil && n.Kind == logdir.Current
+	n, err := layout.ParseDir(name)
+	return err == nil && n.Kind == layout.Current
 }
 
 // maxFile bounds what is read as a File.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
-	"github.com/samsalog/samsa/storage/segment"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -197,7 +197,7 @@ func (w *walk) partition(ctx context.Context, name string) bool {
 			continue
 		}
 		if at.Begun++; at.Begun > mostBegun {
-			w.found(left(list.Path(list.Segments[i].Base, segment.LogSuffix)))
+			w.found(left(list.Path(list.Segments[i].Base, layout.LogSuffix)))
 		} else {
 			w.mark(w.dir, w.place)
 			if !w.segment(ctx, list, i) {
@@ -267,7 +267,7 @@ func (w *walk) segment(ctx context.Context, list *logfile.Partition, i int) bool
 		return false
 	case errors.Is(err, fs.ErrNotExist): // retention or compaction was here
 	case err != nil:
-		w.found(verify.Unread(list.Path(list.Segments[i].Base, segment.LogSuffix), err))
+		w.found(verify.Unread(list.Path(list.Segments[i].Base, layout.LogSuffix), err))
 	default:
 		at.Segments++
 		at.Bytes += state.Log

@@ -20,7 +20,7 @@
 //
 // # Concurrency
 //
-// A call uses its caller's goroutine, besides those of logfile.Reader.
+// A call uses its caller's goroutine, besides those of logscan.Reader.
 //
 // # Format
 //

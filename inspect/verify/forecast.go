@@ -7,10 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -57,7 +56,7 @@ type Place struct {
 	// Dir is the log directory, Name that of the partition's in it.
 	Dir, Name string
 	// Of is what the name says, ID the topic id in it; zero: none.
-	Of  logdir.Name
+	Of  layout.Dir
 	ID  record.UUID
 	Is  Fate
 	Why Reason
@@ -91,17 +90,17 @@ func (m *Metadata) Foretell(fsys vfs.FS, dirs []string, node int32, all bool) (*
 			return nil, err
 		}
 		for _, e := range entries {
-			if of, err := logdir.ParseName(e.Name()); err == nil && !e.IsDir() && of.Kind == logdir.Current {
+			if of, err := layout.ParseDir(e.Name()); err == nil && !e.IsDir() && of.Kind == layout.Current {
 				files[of.TopicPartition] = Place{Dir: dir, Name: e.Name(), Of: of, Is: Offline, Why: NoDirectory}
 			}
 		}
 		for _, name := range Partitions(entries) {
-			of, err := logdir.ParseName(name)
-			if err != nil || name == metadataTopic+"-0" {
+			of, err := layout.ParseDir(name)
+			if err != nil || name == layout.MetadataTopic+"-0" {
 				continue
 			}
 			f.Places = append(f.Places, Place{Dir: dir, Name: name, Of: of})
-			if of.Kind == logdir.Current {
+			if of.Kind == layout.Current {
 				places[of.TopicPartition]++
 			}
 		}
@@ -114,7 +113,7 @@ func (m *Metadata) Foretell(fsys vfs.FS, dirs []string, node int32, all bool) (*
 	for i := range f.Places {
 		p := &f.Places[i]
 		p.judge(fsys, topics[p.Of.TopicPartition.Topic], node, places[p.Of.TopicPartition] > 1)
-		if p.Of.Kind == logdir.Current && (p.Is == Served || p.Is == Offline) {
+		if p.Of.Kind == layout.Current && (p.Is == Served || p.Is == Offline) {
 			taken[p.Of.TopicPartition] = true
 		}
 	}
@@ -132,15 +131,15 @@ func (m *Metadata) Foretell(fsys vfs.FS, dirs []string, node int32, all bool) (*
 // judge decides as storage/logdir does when it loads a directory.
 func (p *Place) judge(fsys vfs.FS, t *Topic, node int32, twice bool) {
 	var err error
-	p.ID, err = checkpoint.ReadPartitionMetadata(fsys, filepath.Join(p.Path(), checkpoint.PartitionMetadataFile))
+	p.ID, err = checkpoint.ReadPartitionMetadata(fsys, filepath.Join(p.Path(), layout.PartitionMetadataFile))
 	switch p.Of.Kind {
-	case logdir.Deleted:
+	case layout.Deleted:
 		p.Is = Deleted
 		return
-	case logdir.Future:
+	case layout.Future:
 		p.Is = Moving
 		return
-	case logdir.Stray:
+	case layout.Stray:
 		p.Is = LeftAlone
 		return
 	}
@@ -167,7 +166,7 @@ func (p *Place) takenByName(fsys vfs.FS, t *Topic, node int32) bool {
 		return false
 	}
 	fate, _ := (&Place{Of: p.Of, ID: t.ID}).claim(t, node)
-	return fate == Served && checkpoint.CouldName(fsys, filepath.Join(p.Path(), checkpoint.PartitionMetadataFile), t.ID)
+	return fate == Served && checkpoint.CouldName(fsys, filepath.Join(p.Path(), layout.PartitionMetadataFile), t.ID)
 }
 
 // claim holds the directory against the topic that has its name; nil: there is none.
@@ -192,8 +191,8 @@ func (p *Place) claim(t *Topic, node int32) (Fate, Reason) {
 func holdsLog(fsys vfs.FS, dir string) bool {
 	entries, err := fsys.ReadDir(dir)
 	return err != nil || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		_, ok := segment.ParseName(e.Name())
-		return ok || e.Name() == checkpoint.PartitionMetadataFile
+		_, ok := layout.ParseFile(e.Name())
+		return ok || e.Name() == layout.PartitionMetadataFile
 	})
 }
 

@@ -6,13 +6,14 @@ import (
 	"io/fs"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // cursor reads the entries of an index one by one.
 type cursor struct {
-	f    *logfile.File
+	f    *logscan.File
 	path string
 	size int // of an entry
 	buf  []byte
@@ -102,10 +103,10 @@ func (c *checker) openIndexes(i int, s *SegmentState) (*indexes, error) {
 		c      *cursor
 		suffix string
 		size   int
-	}{{&x.offsets, segment.OffsetIndexSuffix, logfile.OffsetEntrySize}, {&x.times, segment.TimeIndexSuffix, logfile.TimeEntrySize},
-		{&x.txns, segment.TxnIndexSuffix, logfile.TxnEntrySize}} {
+	}{{&x.offsets, layout.OffsetIndexSuffix, logfile.OffsetEntrySize}, {&x.times, layout.TimeIndexSuffix, logfile.TimeEntrySize},
+		{&x.txns, layout.TxnIndexSuffix, logfile.TxnEntrySize}} {
 		f.c.path, f.c.size = c.list.Path(s.Base, f.suffix), f.size
-		file, err := logfile.Open(c.fs, f.c.path)
+		file, err := logscan.Open(c.fs, f.c.path)
 		if err == nil {
 			f.c.f = file
 			continue
@@ -116,10 +117,10 @@ func (c *checker) openIndexes(i int, s *SegmentState) (*indexes, error) {
 		}
 		switch {
 		case s.Log == 0 && !s.Sealed && !c.facts.Clean: // Kafka makes them when they are first needed
-		case f.suffix == segment.OffsetIndexSuffix && !c.facts.Deleting && !c.bare():
+		case f.suffix == layout.OffsetIndexSuffix && !c.facts.Deleting && !c.bare():
 			s.BadIndex = true
 			c.out(about(IndexMissing, Warning, f.c.path, "the offset index is missing", "A broker reads the whole segment at its next start to make it anew"))
-		case f.suffix == segment.TimeIndexSuffix && !c.facts.Deleting && !c.bare():
+		case f.suffix == layout.TimeIndexSuffix && !c.facts.Deleting && !c.bare():
 			s.BadTime = true
 			c.out(about(IndexMissing, x.sev, f.c.path, "the time index is missing", "Searches by time miss the segment, and retention goes by the file's modification time"))
 		}

@@ -9,17 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
 )
-
-// metadataTopic is the directory of the metadata log.
-const metadataTopic = "__cluster_metadata"
-
-// remoteCache is a directory that is no partition's.
-const remoteCache = "remote-log-index-cache"
 
 // dirFacts are what the files of a log directory tell of its partitions.
 type dirFacts struct {
@@ -31,7 +25,7 @@ type dirFacts struct {
 // readFacts reads the files beside the partitions; out hears what is wrong with them.
 func readFacts(fsys vfs.FS, dir string, out func(Finding)) *dirFacts {
 	d := &dirFacts{}
-	if _, err := fsys.Stat(filepath.Join(dir, checkpoint.CleanShutdownFile)); err == nil {
+	if _, err := fsys.Stat(filepath.Join(dir, layout.CleanShutdownFile)); err == nil {
 		d.clean = true
 	}
 	for _, f := range []struct {
@@ -39,10 +33,10 @@ func readFacts(fsys vfs.FS, dir string, out func(Finding)) *dirFacts {
 		into  *map[record.TopicPartition]record.Offset
 		means string
 	}{
-		{checkpoint.RecoveryPointFile, &d.recovery, "A broker takes the directory for failed, or reads every log wholly at the next start"},
-		{checkpoint.LogStartFile, &d.start, "A broker takes the directory for failed, or shows records again that had been deleted"},
-		{checkpoint.HighWatermarkFile, &d.highWatermark, "A broker takes the directory for failed; high watermarks begin at the log start"},
-		{checkpoint.CleanerOffsetsFile, &d.cleaner, "A broker takes the directory for failed, or compacts every log from its start"},
+		{layout.RecoveryPointFile, &d.recovery, "A broker takes the directory for failed, or reads every log wholly at the next start"},
+		{layout.LogStartFile, &d.start, "A broker takes the directory for failed, or shows records again that had been deleted"},
+		{layout.HighWatermarkFile, &d.highWatermark, "A broker takes the directory for failed; high watermarks begin at the log start"},
+		{layout.CleanerOffsetsFile, &d.cleaner, "A broker takes the directory for failed, or compacts every log from its start"},
 	} {
 		path := filepath.Join(dir, f.name)
 		offsets, err := checkpoint.ReadOffsets(fsys, path)
@@ -57,7 +51,7 @@ func readFacts(fsys vfs.FS, dir string, out func(Finding)) *dirFacts {
 				out(about(CheckpointRange, Error, path, fmt.Sprintf("offset %d of %v", o, tp), f.means))
 			}
 		}
-		if f.name == checkpoint.RecoveryPointFile && err != nil {
+		if f.name == layout.RecoveryPointFile && err != nil {
 			d.noRecovery = true
 		}
 	}
@@ -96,12 +90,12 @@ type dirKind struct {
 }
 
 func parseDir(name string) (dirKind, error) {
-	n, err := logdir.ParseName(name)
+	n, err := layout.ParseDir(name)
 	if err != nil {
 		return dirKind{}, err
 	}
-	return dirKind{tp: n.TopicPartition, raft: n.TopicPartition.Topic == metadataTopic && n.Kind == logdir.Current,
-		deleting: n.Kind == logdir.Deleted, other: n.Kind != logdir.Current}, nil
+	return dirKind{tp: n.TopicPartition, raft: n.TopicPartition.Topic == layout.MetadataTopic && n.Kind == layout.Current,
+		deleting: n.Kind == layout.Deleted, other: n.Kind != layout.Current}, nil
 }
 
 // logDir verifies a whole log directory.
@@ -121,7 +115,7 @@ func (o *Options) logDir(ctx context.Context, sum *Summary, emit func(Finding)) 
 		return fmt.Errorf("%s: %w", o.Path, ErrNothing)
 	}
 	if err != nil {
-		meta := filepath.Join(o.Path, checkpoint.MetaPropertiesFile)
+		meta := filepath.Join(o.Path, layout.MetaPropertiesFile)
 		emit(about(MetaProperties, Error, meta, err.Error(), "A broker does not start: it does not know whose directory this is"))
 	}
 	var held []Finding
@@ -156,12 +150,12 @@ func (o *Options) dirEntry(ctx context.Context, e fs.DirEntry, facts *dirFacts, 
 			emit(about(Leftover, Note, path, "left by a write that was not finished", "Brokers overwrite it"))
 		}
 		return nil
-	case e.Name() == remoteCache:
+	case e.Name() == layout.RemoteCacheDir:
 		return nil
 	case err != nil:
 		emit(about(DirectoryName, Note, path, "no partition's directory", PassedOver))
 		return nil
-	case kind.tp.Topic != metadataTopic && max(facts.recovery[kind.tp], facts.highWatermark[kind.tp]) == 0 && !holdsLog(o.FS, path):
+	case kind.tp.Topic != layout.MetadataTopic && max(facts.recovery[kind.tp], facts.highWatermark[kind.tp]) == 0 && !holdsLog(o.FS, path):
 		emit(about(DirectoryName, Note, path, "it is called like a partition and holds none", PassedOver))
 		return nil
 	case kind.deleting:
@@ -187,7 +181,7 @@ func (o *Options) dirEntry(ctx context.Context, e fs.DirEntry, facts *dirFacts, 
 
 // ReadMeta reads the meta.properties of a log directory. One that says nothing, such as an empty file, is an error too.
 func ReadMeta(fsys vfs.FS, dir string) (checkpoint.MetaProperties, error) {
-	path := filepath.Join(dir, checkpoint.MetaPropertiesFile)
+	path := filepath.Join(dir, layout.MetaPropertiesFile)
 	meta, err := checkpoint.ReadMetaProperties(fsys, path)
 	if err == nil && meta.ClusterID == "" && meta.NodeID == checkpoint.NoNodeID {
 		err = fmt.Errorf("%s: %w: it names neither cluster nor node", path, checkpoint.ErrFormat)

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"sort"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/epoch"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // Positions of the fields that no checksum covers; docs/formats/record-batch.md.
@@ -19,10 +19,10 @@ const (
 )
 
 // behind is the base offset of the batch right behind the current one, if there is one.
-func behind(r *logfile.Reader) (int64, bool) {
-	probe := logfile.NewReader(r.File(), r.Position(), r.End())
+func behind(r *logscan.Reader) (int64, bool) {
+	probe := logscan.NewReader(r.File(), r.Position(), r.End())
 	defer probe.Close()
-	if !probe.NextHeader() || probe.Header().Magic > logfile.NewestMagic {
+	if !probe.NextHeader() || probe.Header().Magic > logscan.NewestMagic {
 		return 0, false
 	}
 	return int64(probe.Header().BaseOffset), true
@@ -30,10 +30,10 @@ func behind(r *logfile.Reader) (int64, bool) {
 
 // mend looks at the header fields that no checksum covers. Where the batches around show what is right, it tells, and the
 // walk goes on with that: the records are whole.
-func (w *walk) mend(r *logfile.Reader, h *record.Header) {
-	if h.Magic > logfile.NewestMagic {
-		w.patch(r, h, BatchStructure, record.MagicOffset, []byte{byte(h.Magic)}, []byte{logfile.NewestMagic}, fmt.Sprintf("format (magic) %d, the checksum is right for %d", h.Magic, logfile.NewestMagic))
-		h.Magic = logfile.NewestMagic
+func (w *walk) mend(r *logscan.Reader, h *record.Header) {
+	if h.Magic > logscan.NewestMagic {
+		w.patch(r, h, BatchStructure, record.MagicOffset, []byte{byte(h.Magic)}, []byte{logscan.NewestMagic}, fmt.Sprintf("format (magic) %d, the checksum is right for %d", h.Magic, logscan.NewestMagic))
+		h.Magic = logscan.NewestMagic
 	}
 	if h.Magic != 2 {
 		return
@@ -54,7 +54,7 @@ func (w *walk) mend(r *logfile.Reader, h *record.Header) {
 func be64(v int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(v)) }
 func be32(v int32) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v)) }
 
-func (w *walk) patch(r *logfile.Reader, h *record.Header, rule Rule, field int64, old, right []byte, what string) {
+func (w *walk) patch(r *logscan.Reader, h *record.Header, rule Rule, field int64, old, right []byte, what string) {
 	w.s.Patches = append(w.s.Patches, Patch{Position: r.Start() + field, Old: old, New: right})
 	f := at(rule, Error, w.path, r.Start()+field, int64(len(old)), what, "The records of the batch are whole; readers and replicas are misled by its header")
 	w.out(f.offsets(w.next, w.next+int64(h.LastOffsetDelta)))
@@ -70,7 +70,7 @@ type rise struct {
 }
 
 // leaderEpoch holds the batch's epoch against the history, and against the batches before.
-func (w *walk) leaderEpoch(r *logfile.Reader, h *record.Header) {
+func (w *walk) leaderEpoch(r *logscan.Reader, h *record.Header) {
 	if h.LeaderEpoch < 0 && w.epoch < 0 {
 		return
 	}
@@ -99,8 +99,8 @@ func (w *walk) leaderEpoch(r *logfile.Reader, h *record.Header) {
 
 const meansEpoch = "Replicas that compare their logs by epochs may truncate or keep too much; the records are whole"
 
-func (w *walk) contradict(r *logfile.Reader, h *record.Header, right record.LeaderEpoch) {
-	w.patch(r, h, BatchEpoch, posLeaderEpoch, be32(int32(h.LeaderEpoch)), be32(int32(right)), fmt.Sprintf("leader epoch %d, %s and the batches before say %d", h.LeaderEpoch, segment.LeaderEpochFile, right))
+func (w *walk) contradict(r *logscan.Reader, h *record.Header, right record.LeaderEpoch) {
+	w.patch(r, h, BatchEpoch, posLeaderEpoch, be32(int32(h.LeaderEpoch)), be32(int32(right)), fmt.Sprintf("leader epoch %d, %s and the batches before say %d", h.LeaderEpoch, layout.LeaderEpochFile, right))
 }
 
 // historical is the epoch of a batch as the history of the partition has it.
@@ -122,7 +122,7 @@ func (w *walk) historical(h *record.Header) (record.LeaderEpoch, bool) {
 	}
 	// A batch that begins an epoch of the history, but elsewhere: the history is wrong.
 	w.state.BadEpochs = true
-	w.out(about(EpochHistory, Error, filepath.Join(w.list.Dir, segment.LeaderEpochFile), fmt.Sprintf("epoch %d at offset %d, the batch there has %d", known, h.BaseOffset, h.LeaderEpoch), meansEpoch))
+	w.out(about(EpochHistory, Error, filepath.Join(w.list.Dir, layout.LeaderEpochFile), fmt.Sprintf("epoch %d at offset %d, the batch there has %d", known, h.BaseOffset, h.LeaderEpoch), meansEpoch))
 	return 0, false
 }
 

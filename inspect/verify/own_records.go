@@ -3,11 +3,11 @@ package verify
 import (
 	"slices"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 )
 
 // ownRecords reads the records of a batch as a broker does, if the topic is one of Kafka's own.
-func (c *checker) ownRecords(path string, r *logfile.Reader) {
+func (c *checker) ownRecords(path string, r *logscan.Reader) {
 	if c.own == nil {
 		return
 	}

@@ -10,10 +10,10 @@ import (
 
 	"github.com/samsalog/samsa/inspect/internal/own"
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/epoch"
 	"github.com/samsalog/samsa/storage/producer"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -199,7 +199,7 @@ func (c *checker) watermarks() {
 	if c.facts.Deleting || len(c.list.Segments) == 0 {
 		return
 	}
-	last := c.list.Path(c.list.Segments[len(c.list.Segments)-1].Base, segment.LogSuffix)
+	last := c.list.Path(c.list.Segments[len(c.list.Segments)-1].Base, layout.LogSuffix)
 	if hw := c.facts.HighWatermark; hw > c.next {
 		c.out(about(CheckpointRange, Error, last, fmt.Sprintf("the log ends at offset %d, the high watermark in the checkpoint is %d", c.next, hw),
 			"Committed records are missing here").offsets(c.next, hw-1))

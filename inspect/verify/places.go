@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 )
 
 // places holds the partitions of a log directory against the metadata log. only: the one partition directory that is asked
@@ -29,7 +29,7 @@ func (o *Options) places(only string, facts *dirFacts, batches map[string]int64,
 	return o.settled(func() string { return signature(o.FS, dir) }, func(out func(Finding)) error {
 		m, err := o.Metadata()
 		if err != nil {
-			out(about(Unreadable, Warning, filepath.Join(dir, metadataTopic+"-0"), err.Error(), "The partitions were not held against it"))
+			out(about(Unreadable, Warning, filepath.Join(dir, layout.MetadataTopic+"-0"), err.Error(), "The partitions were not held against it"))
 			return nil
 		}
 		if m == nil {
@@ -87,7 +87,7 @@ func (h *holder) place(p *Place) {
 		h.out(about(PartitionPlace, Error, p.Path(), fmt.Sprintf("%v stands in several places: %s", p.Of.TopicPartition, h.places(p.Of.TopicPartition)), meansTwice))
 	case p.Why == NoDirectory:
 		h.out(about(PartitionPlace, Error, p.Path(), "it is a file, where the metadata log has a partition's directory", "The partition is offline until the file is moved away, and an Apache Kafka takes the whole directory offline"))
-	case p.Of.Kind == logdir.Stray:
+	case p.Of.Kind == layout.Stray:
 		if t := h.byID(p.ID); t != nil && h.batches[p.Name] > 0 && t.Belongs(p.Of.TopicPartition.Partition, h.node, h.id) {
 			h.out(about(PartitionPlace, Error, p.Path(), fmt.Sprintf("the metadata log has %s-%d here, with this topic id %v", t.Name, p.Of.TopicPartition.Partition, p.ID), "Its records are not served while it has this name"))
 		}

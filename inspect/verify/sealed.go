@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/logfile"
-	"github.com/samsalog/samsa/storage/checkpoint"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/storage/producer"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -59,7 +58,7 @@ func sealed(ctx context.Context, o *Options, list *logfile.Partition, i int, out
 
 // factsBeside reads the facts of a log directory, which are about all of its partitions, unless they are those of the last call.
 func (o *Options) factsBeside(dir string) *dirFacts {
-	sign := dir + "\n" + filesSignature(o.FS, dir, checkpoint.CleanShutdownFile, checkpoint.RecoveryPointFile, checkpoint.LogStartFile, checkpoint.HighWatermarkFile, checkpoint.CleanerOffsetsFile)
+	sign := dir + "\n" + filesSignature(o.FS, dir, layout.CleanShutdownFile, layout.RecoveryPointFile, layout.LogStartFile, layout.HighWatermarkFile, layout.CleanerOffsetsFile)
 	if o.facts == nil || o.factsSign != sign {
 		o.facts, o.factsSign = readFacts(o.FS, dir, func(Finding) {}), sign
 	}
@@ -68,9 +67,9 @@ func (o *Options) factsBeside(dir string) *dirFacts {
 
 // segmentSignature changes when a file of the segment does, or another takes its place.
 func segmentSignature(fsys vfs.FS, list *logfile.Partition, base int64) string {
-	log := filepath.Base(list.Path(base, segment.LogSuffix))
-	stem := strings.TrimSuffix(log, segment.LogSuffix)
-	return filesSignature(fsys, list.Dir, log, stem+segment.OffsetIndexSuffix, stem+segment.TimeIndexSuffix, stem+segment.TxnIndexSuffix)
+	log := filepath.Base(list.Path(base, layout.LogSuffix))
+	stem := strings.TrimSuffix(log, layout.LogSuffix)
+	return filesSignature(fsys, list.Dir, log, stem+layout.OffsetIndexSuffix, stem+layout.TimeIndexSuffix, stem+layout.TxnIndexSuffix)
 }
 
 // filesSignature changes when one of some files of a directory does, or another takes its place.

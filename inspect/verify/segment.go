@@ -6,7 +6,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/producer"
 	"github.com/samsalog/samsa/storage/segment"
@@ -18,7 +19,7 @@ const forever = time.Duration(math.MaxInt64)
 // segment looks at one segment: its batches, and its indexes beside them.
 func (c *checker) segment(i int) error {
 	meta := c.list.Segments[i]
-	path := c.list.Path(meta.Base, segment.LogSuffix)
+	path := c.list.Path(meta.Base, layout.LogSuffix)
 	s := SegmentState{Segment: meta, Sealed: i+1 < len(c.list.Segments), Next: meta.Base}
 	limit := int64(math.MaxInt64)
 	if s.Sealed {
@@ -29,15 +30,15 @@ func (c *checker) segment(i int) error {
 		return err
 	}
 	defer x.close()
-	f, err := logfile.Open(c.fs, path)
+	f, err := logscan.Open(c.fs, path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	if c.o.Deep {
-		r.Depth = logfile.Records
+		r.Depth = logscan.Records
 	}
 	c.between(path, meta.Base)
 	w := &walk{checker: c, path: path, s: &s, limit: min(limit, meta.Base+math.MaxInt32+1), x: x}
@@ -87,7 +88,7 @@ type walk struct {
 	summed int64
 }
 
-func (w *walk) run(r *logfile.Reader) error {
+func (w *walk) run(r *logscan.Reader) error {
 	w.maxTs = -1
 	for {
 		for r.Next() {
@@ -140,7 +141,7 @@ func (w *walk) run(r *logfile.Reader) error {
 }
 
 // read is how many bytes were read to know a batch: what one claims that is not there counts once, however many do.
-func (w *walk) read(r *logfile.Reader, h *record.Header) int64 {
+func (w *walk) read(r *logscan.Reader, h *record.Header) int64 {
 	if len(r.Batch()) == h.SizeInBytes {
 		return int64(h.SizeInBytes)
 	}
@@ -150,7 +151,7 @@ func (w *walk) read(r *logfile.Reader, h *record.Header) int64 {
 }
 
 // wrong says what is wrong with a batch; "" for nothing.
-func (w *walk) wrong(r *logfile.Reader, h *record.Header) (string, Rule) {
+func (w *walk) wrong(r *logscan.Reader, h *record.Header) (string, Rule) {
 	first, last := int64(h.BaseOffset), int64(h.LastOffset())
 	switch {
 	case !r.Valid() && len(r.Batch()) < h.SizeInBytes:
@@ -168,7 +169,7 @@ func (w *walk) wrong(r *logfile.Reader, h *record.Header) (string, Rule) {
 }
 
 // deepWrong reads the records of a batch whose checksum is right, if that is asked for.
-func (w *walk) deepWrong(r *logfile.Reader) bool {
+func (w *walk) deepWrong(r *logscan.Reader) bool {
 	if !w.o.Deep {
 		return false
 	}
@@ -190,7 +191,7 @@ func (w *walk) deepWrong(r *logfile.Reader) bool {
 }
 
 // good takes in a batch that is as it should be.
-func (w *walk) good(r *logfile.Reader, h *record.Header) {
+func (w *walk) good(r *logscan.Reader, h *record.Header) {
 	c, first, last := w.checker, int64(h.BaseOffset), int64(h.LastOffset())
 	if h.Magic < 2 && first > c.next {
 		first = c.next // an old wrapper's first offset is inside
@@ -226,7 +227,7 @@ func (w *walk) good(r *logfile.Reader, h *record.Header) {
 }
 
 // produced lets the batch change the producers' state, and compares the transactions that end with the index.
-func (w *walk) produced(r *logfile.Reader, h *record.Header) {
+func (w *walk) produced(r *logscan.Reader, h *record.Header) {
 	if !h.HasProducerID() {
 		return
 	}
@@ -263,7 +264,7 @@ type ending struct {
 }
 
 // follows reports whether a batch begins right behind the current one.
-func (w *walk) follows(r *logfile.Reader) bool {
+func (w *walk) follows(r *logscan.Reader) bool {
 	if r.Position() == r.End() {
 		return true
 	}
@@ -272,7 +273,7 @@ func (w *walk) follows(r *logfile.Reader) bool {
 }
 
 // search looks behind damage that begins at start for the next batch, and says what lies before it.
-func (w *walk) search(r *logfile.Reader, start int64, why string, rule Rule) (bool, error) {
+func (w *walk) search(r *logscan.Reader, start int64, why string, rule Rule) (bool, error) {
 	r.Rewind(start)
 	zeros, err := r.Zeros()
 	if err != nil {

@@ -11,11 +11,12 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/epoch"
 	"github.com/samsalog/samsa/storage/producer"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -110,7 +111,7 @@ func (c *checker) producerDiffers(e, log producer.Entry) string {
 
 // topicID looks at partition.metadata.
 func (c *checker) topicID() {
-	path := filepath.Join(c.list.Dir, segment.PartitionMetadataFile)
+	path := filepath.Join(c.list.Dir, layout.PartitionMetadataFile)
 	_, err := checkpoint.ReadPartitionMetadata(c.fs, path)
 	if err == nil || c.facts.Deleting || c.bare() || c.facts.Raft && len(c.list.Segments) == 0 {
 		return // a directory just formatted has a snapshot only
@@ -125,7 +126,7 @@ func (c *checker) bare() bool {
 }
 
 func (c *checker) readEpochs() {
-	path := filepath.Join(c.list.Dir, segment.LeaderEpochFile)
+	path := filepath.Join(c.list.Dir, layout.LeaderEpochFile)
 	rows, err := checkpoint.ReadFrame(c.fs, path, 2)
 	if err == nil {
 		c.epochs, err = parseEpochs(rows)
@@ -160,13 +161,13 @@ func (c *checker) epochHistory() {
 		return // without epochs in the batches, as in old formats, there may be no file
 	}
 	c.state.BadEpochs = true
-	c.out(about(EpochHistory, Error, filepath.Join(c.list.Dir, segment.LeaderEpochFile), "the history is empty or missing, the batches tell of leader epochs",
+	c.out(about(EpochHistory, Error, filepath.Join(c.list.Dir, layout.LeaderEpochFile), "the history is empty or missing, the batches tell of leader epochs",
 		"Replicas that compare their logs by epochs may truncate more than they have to"))
 }
 
 // quorumState looks at the file in which a voter remembers its vote.
 func (c *checker) quorumState() {
-	path := filepath.Join(c.list.Dir, logfile.QuorumStateFile)
+	path := filepath.Join(c.list.Dir, layout.QuorumStateFile)
 	b, err := readAll(c.fs, path, maxSmallFile)
 	var v struct {
 		Version *int16 `json:"data_version"`
@@ -192,7 +193,7 @@ func (c *checker) quorumState() {
 const maxSmallFile = 64 << 20
 
 func readAll(fsys vfs.FS, path string, limit int64) ([]byte, error) {
-	f, err := logfile.Open(fsys, path)
+	f, err := logscan.Open(fsys, path)
 	if err != nil {
 		return nil, err
 	}
@@ -210,12 +211,12 @@ func readAll(fsys vfs.FS, path string, limit int64) ([]byte, error) {
 // metadataSnapshot looks at a snapshot of the metadata log: whole batches, a header first and a footer last.
 func (c *checker) metadataSnapshot(name string) {
 	path := filepath.Join(c.list.Dir, name)
-	f, err := logfile.Open(c.fs, path)
+	f, err := logscan.Open(c.fs, path)
 	if err != nil {
 		return // removed meanwhile
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	bad := func(pos int64, what string) {
 		c.state.BadCheckpoints = append(c.state.BadCheckpoints, name)

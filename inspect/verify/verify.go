@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/segment"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -152,13 +151,13 @@ func IsPartition(fsys vfs.FS, dir string) bool {
 		return false
 	}
 	for _, e := range entries {
-		if e.Name() == checkpoint.MetaPropertiesFile || e.Name() == checkpoint.RecoveryPointFile {
+		if e.Name() == layout.MetaPropertiesFile || e.Name() == layout.RecoveryPointFile {
 			return false
 		}
 	}
 	for _, e := range entries {
-		n, ok := segment.ParseName(e.Name())
-		if ok && n.Suffix == segment.LogSuffix || e.Name() == segment.PartitionMetadataFile || e.Name() == segment.LeaderEpochFile {
+		n, ok := layout.ParseFile(e.Name())
+		if ok && n.Suffix == layout.LogSuffix || e.Name() == layout.PartitionMetadataFile || e.Name() == layout.LeaderEpochFile {
 			return true
 		}
 	}
@@ -181,7 +180,7 @@ func (o *Options) one(ctx context.Context, dir string, sum *Summary, emit func(F
 	facts := UnknownFacts()
 	name := filepath.Base(absolute(dir))
 	var around *dirFacts
-	if _, err := o.FS.Stat(filepath.Join(parent, checkpoint.MetaPropertiesFile)); err == nil {
+	if _, err := o.FS.Stat(filepath.Join(parent, layout.MetaPropertiesFile)); err == nil {
 		around = readFacts(o.FS, parent, func(Finding) {})
 		facts = around.of(name)
 	} else if kind, err := parseDir(name); err == nil {

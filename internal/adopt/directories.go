@@ -9,17 +9,11 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/internal/adopt/fromlogs"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
-)
-
-// Names at the top of a log directory that belong to no partition.
-const (
-	lockFile    = ".lock"
-	remoteCache = "remote-log-index-cache"
 )
 
 // Directory is one log directory.
@@ -76,10 +70,10 @@ func (l *looker) directories(context.Context) error {
 }
 
 func (l *looker) meta(d *Directory) {
-	meta, err := checkpoint.ReadMetaProperties(l.FS, filepath.Join(d.Path, checkpoint.MetaPropertiesFile))
+	meta, err := checkpoint.ReadMetaProperties(l.FS, filepath.Join(d.Path, layout.MetaPropertiesFile))
 	if err != nil {
 		if d.MetaError = err.Error(); errors.Is(err, fs.ErrNotExist) {
-			d.MetaError = "there is no " + checkpoint.MetaPropertiesFile
+			d.MetaError = "there is no " + layout.MetaPropertiesFile
 		}
 		return
 	}
@@ -96,13 +90,13 @@ func (l *looker) sort(d *Directory, entries []fs.DirEntry) {
 		if !e.IsDir() {
 			continue // a broker passes over files that it does not know
 		}
-		n, err := logdir.ParseName(name)
+		n, err := layout.ParseDir(name)
 		switch {
-		case name == remoteCache:
+		case name == layout.RemoteCacheDir:
 			d.Foreign = append(d.Foreign, name+" (the index cache of tiered storage)")
 		case err != nil:
 			d.Foreign = append(d.Foreign, name)
-		case n.TopicPartition.Topic == metadata.TopicName && n.Kind == logdir.Current:
+		case n.TopicPartition.Topic == metadata.TopicName && n.Kind == layout.Current:
 			d.Metadata = true
 		default:
 			d.names = append(d.names, name)
@@ -113,12 +107,12 @@ func (l *looker) sort(d *Directory, entries []fs.DirEntry) {
 
 // state finds out how the last run has ended. The lock is tried only where its file is there already.
 func (l *looker) state(d *Directory) {
-	epoch, marker, err := checkpoint.ReadCleanShutdown(l.FS, filepath.Join(d.Path, checkpoint.CleanShutdownFile))
+	epoch, marker, err := checkpoint.ReadCleanShutdown(l.FS, filepath.Join(d.Path, layout.CleanShutdownFile))
 	if err != nil {
 		l.unread(err)
 	}
 	ran := false
-	for _, name := range []string{checkpoint.RecoveryPointFile, lockFile} {
+	for _, name := range []string{layout.RecoveryPointFile, layout.LockFile} {
 		_, err := l.FS.Stat(filepath.Join(d.Path, name))
 		ran = ran || err == nil
 	}
@@ -136,7 +130,7 @@ func (l *looker) state(d *Directory) {
 
 // InUse reports whether a broker holds the lock of a directory.
 func InUse(fsys vfs.FS, dir string) bool {
-	path := filepath.Join(dir, lockFile)
+	path := filepath.Join(dir, layout.LockFile)
 	if _, err := fsys.Stat(path); err != nil {
 		return false
 	}
@@ -152,8 +146,8 @@ func (l *looker) checkpoints(d *Directory) {
 		name string
 		into *map[record.TopicPartition]record.Offset
 	}{
-		{checkpoint.RecoveryPointFile, &d.recovery}, {checkpoint.LogStartFile, &d.start},
-		{checkpoint.HighWatermarkFile, &d.highWatermark}, {checkpoint.CleanerOffsetsFile, &d.dirt},
+		{layout.RecoveryPointFile, &d.recovery}, {layout.LogStartFile, &d.start},
+		{layout.HighWatermarkFile, &d.highWatermark}, {layout.CleanerOffsetsFile, &d.dirt},
 	} {
 		offsets, err := checkpoint.ReadOffsets(l.FS, filepath.Join(d.Path, c.name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

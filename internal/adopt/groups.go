@@ -8,17 +8,11 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/segment"
-)
-
-// Names of the topics in which coordinators keep their state.
-const (
-	offsetsTopic = "__consumer_offsets"
-	txnTopic     = "__transaction_state"
-	shareTopic   = "__share_group_state"
 )
 
 // maxStored bounds a coordinator's record.
@@ -55,7 +49,7 @@ type codec struct{ key, value func(int16) stored.Message }
 func (l *looker) groups(ctx context.Context) error {
 	all := map[string]*Group{}
 	c := codec{stored.NewGroupKey, stored.NewGroupValue}
-	for _, p := range l.internal(offsetsTopic) {
+	for _, p := range l.internal(layout.OffsetsTopic) {
 		if err := l.coordinator(ctx, p, c, func(k, v stored.Message) { groupRecord(all, k, v) }); err != nil {
 			return err
 		}
@@ -67,7 +61,7 @@ func (l *looker) groups(ctx context.Context) error {
 		}
 	}
 	c = codec{stored.NewShareKey, stored.NewShareValue}
-	for _, p := range l.internal(shareTopic) {
+	for _, p := range l.internal(layout.ShareStateTopic) {
 		if err := l.coordinator(ctx, p, c, func(k, v stored.Message) { shareRecord(all, topics, k, v) }); err != nil {
 			return err
 		}
@@ -138,7 +132,7 @@ func (l *looker) coordinator(ctx context.Context, p *Partition, c codec, apply f
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := l.eachBatch(p.list.Path(s.Base, segment.LogSuffix), batch); err != nil {
+		if err := l.eachBatch(p.list.Path(s.Base, layout.LogSuffix), batch); err != nil {
 			l.unread(err)
 		}
 	}
@@ -158,12 +152,12 @@ func (c codec) decode(r record.Record) (k, v stored.Message, err error) {
 
 // eachBatch visits the batches of a segment that are whole.
 func (l *looker) eachBatch(path string, visit func(b record.Batch, h *record.Header)) error {
-	f, err := logfile.Open(l.FS, path)
+	f, err := logscan.Open(l.FS, path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	for r.Next() && r.Valid() {
 		visit(r.Batch(), r.Header())
@@ -309,7 +303,7 @@ func stateName(status int8) string {
 // transactions reads the transactional ids.
 func (l *looker) transactions(ctx context.Context) error {
 	all := map[string]*stored.TransactionLogValue{}
-	for _, p := range l.internal(txnTopic) {
+	for _, p := range l.internal(layout.TransactionsTopic) {
 		err := l.coordinator(ctx, p, codec{stored.NewTxnKey, stored.NewTxnValue}, func(k, v stored.Message) {
 			key, ok := k.(*stored.TransactionLogKey)
 			if !ok {

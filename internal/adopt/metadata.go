@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/millis"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // Metadata is what the metadata log holds.
@@ -72,7 +72,7 @@ func (l *looker) metadata(context.Context) error {
 		return nil
 	}
 	var directory record.UUID
-	if meta, err := checkpoint.ReadMetaProperties(l.FS, filepath.Join(l.MetadataDir, checkpoint.MetaPropertiesFile)); err == nil {
+	if meta, err := checkpoint.ReadMetaProperties(l.FS, filepath.Join(l.MetadataDir, layout.MetaPropertiesFile)); err == nil {
 		directory = meta.DirectoryID
 	}
 	m.refusal = found.Check(l.r.NodeID, directory)
@@ -124,7 +124,7 @@ func (l *looker) files(m *Metadata) error {
 		if m.Bytes += s.Log; i == 0 {
 			m.LogStart = s.Base
 		}
-		if err := l.eachBatch(list.Path(s.Base, segment.LogSuffix), m.newest.note); err != nil {
+		if err := l.eachBatch(list.Path(s.Base, layout.LogSuffix), m.newest.note); err != nil {
 			l.unread(err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/producer"
 	"github.com/samsalog/samsa/storage/segment"
@@ -79,11 +81,11 @@ func (l *looker) partition(d *Directory, name string, tp record.TopicPartition) 
 	}
 	for _, file := range list.Leftovers {
 		switch {
-		case strings.HasSuffix(file, segment.DeletedSuffix):
+		case strings.HasSuffix(file, layout.DeletedSuffix):
 			p.Deleted = append(p.Deleted, file)
-		case strings.HasSuffix(file, segment.CleanedSuffix):
+		case strings.HasSuffix(file, layout.CleanedSuffix):
 			p.Cleaned = append(p.Cleaned, file)
-		case strings.HasSuffix(file, segment.SwapSuffix):
+		case strings.HasSuffix(file, layout.SwapSuffix):
 			p.Swap = append(p.Swap, file)
 		}
 	}
@@ -110,11 +112,11 @@ func (l *looker) magic(p *Partition) error {
 		if s.Log == 0 {
 			continue
 		}
-		f, err := logfile.Open(l.FS, p.list.Path(s.Base, segment.LogSuffix))
+		f, err := logscan.Open(l.FS, p.list.Path(s.Base, layout.LogSuffix))
 		if err != nil {
 			return err
 		}
-		r := logfile.NewReader(f, 0, f.SizeInBytes)
+		r := logscan.NewReader(f, 0, f.SizeInBytes)
 		if r.NextHeader() && (p.Magic < 0 || r.Header().Magic < p.Magic) {
 			p.Magic = r.Header().Magic
 		}
@@ -173,12 +175,12 @@ func (l *looker) replay(d *Directory, p *Partition, state *producer.State, from 
 }
 
 func (l *looker) segment(d *Directory, p *Partition, s logfile.Segment, state *producer.State, from int64) error {
-	f, err := logfile.Open(l.FS, p.list.Path(s.Base, segment.LogSuffix))
+	f, err := logscan.Open(l.FS, p.list.Path(s.Base, layout.LogSuffix))
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	whole := int64(0)
 	for r.NextHeader() {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/adopt/fromlogs"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/internal/testarchive"
@@ -135,7 +136,7 @@ func TestLookChangesNothing(t *testing.T) {
 			mem := vfs.NewMem()
 			unpack(t, mem, name, "/data")
 			look(t, vfs.NewFault(mem, func(op vfs.Op) error {
-				ownLock := filepath.Base(op.Path) == lockFile // it is there; taking it shows whether somebody has it
+				ownLock := filepath.Base(op.Path) == layout.LockFile // it is there; taking it shows whether somebody has it
 				if op.Kind.Changes() || op.Kind == vfs.OpLock && !ownLock || op.Kind == vfs.OpOpen && op.Flag != os.O_RDONLY {
 					t.Errorf("%v", op)
 				}

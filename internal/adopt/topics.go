@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 )
 
 // Topic is a topic of the metadata, or without a metadata log what the directories' names tell.
@@ -45,7 +45,7 @@ func (l *looker) topics(ctx context.Context) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			n, err := logdir.ParseName(name)
+			n, err := layout.ParseDir(name)
 			if err != nil {
 				return err
 			}
@@ -55,7 +55,7 @@ func (l *looker) topics(ctx context.Context) error {
 				continue
 			}
 			d.Bytes += p.Bytes
-			if n.Kind != logdir.Current {
+			if n.Kind != layout.Current {
 				l.r.Aside = append(l.r.Aside, aside(p, n.Kind))
 				continue
 			}
@@ -78,11 +78,11 @@ func (l *looker) topics(ctx context.Context) error {
 	return nil
 }
 
-func aside(p *Partition, kind logdir.Kind) Aside {
-	fates := map[logdir.Kind]string{
-		logdir.Deleted: "removed after file.delete.delay.ms",
-		logdir.Stray:   "left where it is",
-		logdir.Future:  "its move to this directory goes on, or it is removed when the partition is here already",
+func aside(p *Partition, kind layout.Kind) Aside {
+	fates := map[layout.Kind]string{
+		layout.Deleted: "removed after file.delete.delay.ms",
+		layout.Stray:   "left where it is",
+		layout.Future:  "its move to this directory goes on, or it is removed when the partition is here already",
 	}
 	return Aside{Path: p.Dir, Kind: kind.String()[1:], Bytes: p.Bytes, Fate: fates[kind]}
 }
@@ -171,7 +171,7 @@ func (l *looker) topicsOfNames() {
 
 // topicID reads partition.metadata; zero without it.
 func (l *looker) topicID(dir string) record.UUID {
-	id, err := checkpoint.ReadPartitionMetadata(l.FS, filepath.Join(dir, checkpoint.PartitionMetadataFile))
+	id, err := checkpoint.ReadPartitionMetadata(l.FS, filepath.Join(dir, layout.PartitionMetadataFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		l.unread(fmt.Errorf("topic id: %w", err))
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/samsalog/samsa/inspect/explain"
 	"github.com/samsalog/samsa/internal/config"
-	"github.com/samsalog/samsa/storage/logdir"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -175,7 +175,7 @@ func (f *explainFlags) each(cmd *cobra.Command, topic string, answer explainer) 
 		}
 		var s explain.Settings
 		if asks {
-			n, err := logdir.ParseName(p.Name)
+			n, err := layout.ParseDir(p.Name)
 			if err != nil {
 				return err
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/samsalog/samsa/internal/adopt"
 	"github.com/samsalog/samsa/internal/adopt/undelete"
 	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
@@ -28,13 +29,10 @@ type knownCluster struct {
 	voters map[int32]record.UUID
 }
 
-// metadataLog is the directory of the metadata log in a log directory.
-const metadataLog = "__cluster_metadata-0"
-
 // lookAround reads the metadata log in a log directory; nil when there is none, as in one of several directories of a node, of a
 // broker that is no controller, or of a ZooKeeper cluster.
 func lookAround(fsys vfs.FS, dir string) (*knownCluster, error) {
-	if _, err := fsys.Stat(filepath.Join(dir, metadataLog)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := fsys.Stat(filepath.Join(dir, layout.MetadataDir)); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	meta, err := verify.ReadMeta(fsys, dir)
@@ -78,7 +76,7 @@ func besides(ctx context.Context, path string, others []string) func() (*verify.
 		around = filepath.Dir(abs)
 	}
 	for _, dir := range append([]string{path, around}, others...) {
-		if _, err := os.Stat(filepath.Join(dir, metadataLog)); err == nil {
+		if _, err := os.Stat(filepath.Join(dir, layout.MetadataDir)); err == nil {
 			return asking(ctx, dir)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/samsalog/samsa/inspect/repair"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/internal/spoken"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -151,7 +152,7 @@ func (f *repairFlags) metadataDir(dir string, others []string) string {
 		return f.metadata
 	}
 	for _, d := range append([]string{dir}, others...) {
-		if _, err := os.Stat(filepath.Join(d, metadataLog)); err == nil {
+		if _, err := os.Stat(filepath.Join(d, layout.MetadataDir)); err == nil {
 			return d
 		}
 	}

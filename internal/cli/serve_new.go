@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa"
-	"github.com/samsalog/samsa/storage/checkpoint"
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // neighboursLooked bounds how many folders are looked at for data that a new cluster would lie beside.
@@ -62,7 +62,7 @@ func neighbours(at, missing string, but []string) []string {
 	}
 	var found []string
 	take := func(dir string) {
-		if _, err := os.Stat(filepath.Join(dir, checkpoint.MetaPropertiesFile)); err == nil && !slices.Contains(but, dir) && !slices.Contains(found, dir) {
+		if _, err := os.Stat(filepath.Join(dir, layout.MetaPropertiesFile)); err == nil && !slices.Contains(but, dir) && !slices.Contains(found, dir) {
 			found = append(found, dir)
 		}
 	}

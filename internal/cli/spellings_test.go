@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // Two spellings of one directory are one, for every command.
@@ -49,7 +50,7 @@ func TestSpellingsOfOneDirectory(t *testing.T) {
 			contains(t, out, "would take it")
 			offline(t, exitOK, "adopt", dir, other, "--save", "saved")
 
-			must(os.RemoveAll(filepath.Join(dir, metadataLog)))
+			must(os.RemoveAll(filepath.Join(dir, layout.MetadataDir)))
 			serve(true)
 			offline(t, exitOK, "adopt", dir, "--config", "server.properties", "--from-logs", "--yes")
 			withDirs(t, []string{other, dir}, func(s shell) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 )
 
@@ -39,7 +40,7 @@ func isIllegal(c rune) bool {
 }
 
 // internalTopics are those that Kafka makes for itself (Topic.isInternal).
-var internalTopics = map[string]bool{"__consumer_offsets": true, "__transaction_state": true, "__share_group_state": true}
+var internalTopics = map[string]bool{layout.OffsetsTopic: true, layout.TransactionsTopic: true, layout.ShareStateTopic: true}
 
 // metricName is what a topic name becomes in the names of metrics (Topic.unifyCollisionChars).
 func metricName(name string) string { return strings.ReplaceAll(name, ".", "_") }

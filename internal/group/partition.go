@@ -4,10 +4,11 @@ import (
 	"unicode/utf16"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // OffsetsTopic is the topic that holds groups and their offsets.
-const OffsetsTopic = "__consumer_offsets"
+const OffsetsTopic = layout.OffsetsTopic
 
 // PartitionFor returns the partition of the offsets topic that a group belongs to, of n.
 func PartitionFor(group string, n int32) int32 { return coord.PartitionFor(group, n) }

@@ -1,6 +1,7 @@
 package handler
 
 import (
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/record"
@@ -43,7 +44,7 @@ func presentLeader(i *metadata.Image, p *replica.Partition, id record.UUID, part
 
 // internalTopic reports whether only the broker itself writes to the topic.
 func internalTopic(name string) bool {
-	return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state"
+	return name == layout.OffsetsTopic || name == layout.TransactionsTopic || name == layout.ShareStateTopic
 }
 
 // endpoint is where a broker is reached through the listener that a request came in on.

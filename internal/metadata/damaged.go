@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -58,7 +59,7 @@ func (r *reading) isDamaged(path string) bool {
 func (l *loading) removeDamaged() error {
 	logger := l.s.o.Logger
 	if l.stateDamaged {
-		logger.Warn("quorum-state is damaged and is written anew; leader epoch and voters are taken from the metadata log", "file", filepath.Join(l.logDir, quorumStateFile))
+		logger.Warn("quorum-state is damaged and is written anew; leader epoch and voters are taken from the metadata log", "file", filepath.Join(l.logDir, layout.QuorumStateFile))
 	}
 	for _, d := range l.damaged {
 		logger.Warn("a snapshot of the metadata is damaged and is removed; the metadata log has all that it held", "err", d.err)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -17,14 +18,10 @@ import (
 // Names on disk.
 const (
 	// TopicName is the topic of the metadata log, which has one partition.
-	TopicName = "__cluster_metadata"
+	TopicName = layout.MetadataTopic
 
-	quorumStateFile   = "quorum-state"
-	bootstrapFile     = "bootstrap.checkpoint"
-	checkpointSuffix  = ".checkpoint"
 	partSuffix        = ".checkpoint.part"
 	deletedSuffix     = ".checkpoint.deleted"
-	tmpSuffix         = ".tmp"
 	offsetDigits      = 20
 	epochDigits       = 10
 	snapshotMode      = 0o400
@@ -81,7 +78,7 @@ func listSnapshots(fsys vfs.FS, dir string) (ids []snapshotID, leftovers []strin
 		id, suffix, ok := parseSnapshotName(e.Name())
 		switch {
 		case !ok:
-		case suffix == checkpointSuffix:
+		case suffix == layout.CheckpointSuffix:
 			if id != bootstrapID {
 				ids = append(ids, id)
 			}

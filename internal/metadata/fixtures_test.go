@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -218,7 +219,7 @@ func TestSnapshotsOfKafkaEqualTheLog(t *testing.T) {
 	for _, id := range ids {
 		fromLog := foldLog(t, mem, id.EndOffset)
 		fold := newFold(emptyImage(""))
-		err := readSnapshot(mem, "/data/__cluster_metadata-0/"+id.String()+checkpointSuffix, func(controlRecord) error { return nil }, func(records []stored.Message) error {
+		err := readSnapshot(mem, "/data/__cluster_metadata-0/"+id.String()+layout.CheckpointSuffix, func(controlRecord) error { return nil }, func(records []stored.Message) error {
 			for _, m := range records {
 				if err := fold.apply(m); err != nil {
 					return err

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -54,7 +55,7 @@ func Format(fsys vfs.FS, o FormatOptions) error {
 		return err
 	}
 	for _, dir := range o.Dirs {
-		switch _, err := fsys.Stat(filepath.Join(dir, checkpoint.MetaPropertiesFile)); {
+		switch _, err := fsys.Stat(filepath.Join(dir, layout.MetaPropertiesFile)); {
 		case err == nil:
 			return fmt.Errorf("%s: %w", dir, ErrFormatted)
 		case !errors.Is(err, fs.ErrNotExist):
@@ -164,5 +165,5 @@ func (o *FormatOptions) writeMeta(fsys vfs.FS, dir string, id record.UUID) error
 		return err
 	}
 	meta := checkpoint.MetaProperties{ClusterID: o.ClusterID, NodeID: o.NodeID, DirectoryID: id, Version: 1}
-	return checkpoint.WriteMetaProperties(fsys, filepath.Join(dir, checkpoint.MetaPropertiesFile), meta, o.Now())
+	return checkpoint.WriteMetaProperties(fsys, filepath.Join(dir, layout.MetaPropertiesFile), meta, o.Now())
 }

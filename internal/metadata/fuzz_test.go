@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -58,7 +59,7 @@ func FuzzReplay(f *testing.F) {
 // FuzzReadSnapshot: a file that is no snapshot is an error, never a panic or a large allocation.
 func FuzzReadSnapshot(f *testing.F) {
 	n := newNode(f, vfs.NewMem())
-	good := readFile(f, n.fs, "/data/__cluster_metadata-0/"+bootstrapID.String()+checkpointSuffix)
+	good := readFile(f, n.fs, "/data/__cluster_metadata-0/"+bootstrapID.String()+layout.CheckpointSuffix)
 	f.Add(good)
 	f.Add(good[:100])
 	f.Fuzz(func(t *testing.T, in []byte) {

@@ -3,6 +3,7 @@ package metadata
 import (
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 )
@@ -56,7 +57,7 @@ func (l *loading) writeState() error {
 	if state.DataVersion == kraftVersionStatic {
 		state.CurrentVoters = []int32{s.o.NodeID}
 	}
-	return writeQuorumState(s.o.FS, filepath.Join(s.dir, quorumStateFile), state)
+	return writeQuorumState(s.o.FS, filepath.Join(s.dir, layout.QuorumStateFile), state)
 }
 
 // leaderChange is the content of the first batch of an epoch. A voter set that only formatting knows is written

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
@@ -119,13 +120,13 @@ func (r *reading) newestEpoch() record.LeaderEpoch {
 }
 
 func (r *reading) snapshotPath(id snapshotID) string {
-	return filepath.Join(r.logDir, id.String()+checkpointSuffix)
+	return filepath.Join(r.logDir, id.String()+layout.CheckpointSuffix)
 }
 
 // readBootstrap looks for the records of a new log where releases have put them: the checkpoint of formatting
 // has them since 4.4, bootstrap.checkpoint before.
 func (r *reading) readBootstrap() error {
-	for _, path := range []string{filepath.Join(r.dir, bootstrapFile), r.snapshotPath(bootstrapID)} {
+	for _, path := range []string{filepath.Join(r.dir, layout.BootstrapFile), r.snapshotPath(bootstrapID)} {
 		if r.isDamaged(path) {
 			continue
 		}
@@ -149,7 +150,7 @@ func (r *reading) readBootstrap() error {
 
 // readState reads the newest snapshot and quorum-state.
 func (r *reading) readState() (err error) {
-	r.state, err = readQuorumState(r.fs, filepath.Join(r.logDir, quorumStateFile))
+	r.state, err = readQuorumState(r.fs, filepath.Join(r.logDir, layout.QuorumStateFile))
 	if r.stateDamaged = errors.Is(err, errNoJSON); err != nil && !r.stateDamaged {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -57,12 +58,12 @@ type logWalk struct {
 }
 
 func (w *logWalk) segment(path string, s logfile.Segment) error {
-	f, err := logfile.Open(w.r.fs, path)
+	f, err := logscan.Open(w.r.fs, path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // it was only read
-	batches := logfile.NewReader(f, 0, f.SizeInBytes)
+	batches := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer batches.Close()
 	if w.r.cut == nil {
 		if err := w.whole(path, batches); err != nil {
@@ -76,10 +77,10 @@ func (w *logWalk) segment(path string, s logfile.Segment) error {
 }
 
 // whole takes in batches up to the first that is torn or damaged.
-func (w *logWalk) whole(path string, batches *logfile.Reader) error {
+func (w *logWalk) whole(path string, batches *logscan.Reader) error {
 	r := w.r
 	at := batches.Position()
-	for batches.Next() && batches.Valid() && batches.Header().Magic == logfile.NewestMagic {
+	for batches.Next() && batches.Valid() && batches.Header().Magic == logscan.NewestMagic {
 		h := batches.Header()
 		if h.BaseOffset < r.end { // no checksum covers the offset
 			break
@@ -109,7 +110,7 @@ func (w *logWalk) whole(path string, batches *logfile.Reader) error {
 }
 
 // afterCut looks at the whole batches that a start would cut off with the damaged one.
-func (w *logWalk) afterCut(batches *logfile.Reader) error {
+func (w *logWalk) afterCut(batches *logscan.Reader) error {
 	for {
 		for batches.Next() && batches.Valid() {
 			if h := batches.Header(); h.BaseOffset >= w.r.end {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -57,7 +58,7 @@ func (q *quorum) check(node int32, directory record.UUID, state *quorumState) er
 		return err
 	}
 	if q.kraftVersion == kraftVersionStatic {
-		return sole(quorumStateFile, state.voterIDs())
+		return sole(layout.QuorumStateFile, state.voterIDs())
 	}
 	if q.voters == nil {
 		return fmt.Errorf("%w: the directory was formatted to join another controller quorum (no initial controllers)", ErrNotSoleVoter)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
@@ -44,7 +45,7 @@ func (s *snapshot) write(fsys vfs.FS, dir string, now func() time.Time, random i
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
-		if err = fsys.Rename(part, filepath.Join(dir, s.id.String()+checkpointSuffix)); err == nil {
+		if err = fsys.Rename(part, filepath.Join(dir, s.id.String()+layout.CheckpointSuffix)); err == nil {
 			return w.position, fsys.SyncDir(dir)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // snapshotDeleteDelay is how long a removed snapshot stays under its .deleted name, for those who read it
@@ -116,7 +118,7 @@ func (n *snapshotter) retain() error {
 }
 
 func (s *Store) snapshotPath(id snapshotID) string {
-	return filepath.Join(s.dir, id.String()+checkpointSuffix)
+	return filepath.Join(s.dir, id.String()+layout.CheckpointSuffix)
 }
 
 // expired reports whether a snapshot breaks the limits while everything takes total bytes.

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 )
@@ -133,7 +134,7 @@ func (l *loading) newEpoch(voters []int32, more ...controlRecord) error {
 	if state.DataVersion == kraftVersionStatic {
 		state.CurrentVoters = voters
 	}
-	if err := writeQuorumState(s.o.FS, filepath.Join(s.dir, quorumStateFile), state); err != nil {
+	if err := writeQuorumState(s.o.FS, filepath.Join(s.dir, layout.QuorumStateFile), state); err != nil {
 		return err
 	}
 	if err := s.log.AssignLeaderEpoch(s.epoch); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
@@ -36,7 +37,7 @@ func staticMember(t *testing.T, mem *vfs.Mem) record.UUID {
 		t.Fatal(err)
 	}
 	state := &quorumState{LeaderID: 3, LeaderEpoch: 4, VotedID: -1, CurrentVoters: []int32{1, 2, 3}}
-	if err := errors.Join(f.Sync(), f.Close(), writeQuorumState(mem, filepath.Join(dir, quorumStateFile), state)); err != nil {
+	if err := errors.Join(f.Sync(), f.Close(), writeQuorumState(mem, filepath.Join(dir, layout.QuorumStateFile), state)); err != nil {
 		t.Fatal(err)
 	}
 	return topic

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -73,7 +74,7 @@ func (o *Options) static() (*config.Static, []config.Warning, error) {
 func (o *Options) nodeOf(props map[string]string) string {
 	dirs := cmp.Or(props["log.dirs"], props["log.dir"])
 	first, _, _ := strings.Cut(dirs, ",")
-	meta, err := checkpoint.ReadMetaProperties(o.FS, filepath.Join(strings.TrimSpace(first), checkpoint.MetaPropertiesFile))
+	meta, err := checkpoint.ReadMetaProperties(o.FS, filepath.Join(strings.TrimSpace(first), layout.MetaPropertiesFile))
 	if err != nil || meta.NodeID == checkpoint.NoNodeID {
 		return "1" // what is wrong with the directory is told when it is opened
 	}

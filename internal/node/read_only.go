@@ -13,6 +13,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/adopt/fromlogs"
 	"github.com/samsalog/samsa/internal/adopt/solo"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
@@ -45,12 +46,12 @@ func (o *Options) asFound(props map[string]string) error {
 		if err != nil {
 			return fmt.Errorf("log directory %s, which is to be served read-only: %w", dir, err)
 		}
-		meta, err := checkpoint.ReadMetaProperties(fsys, filepath.Join(dir, checkpoint.MetaPropertiesFile))
+		meta, err := checkpoint.ReadMetaProperties(fsys, filepath.Join(dir, layout.MetaPropertiesFile))
 		if err == nil && meta.NodeID != checkpoint.NoNodeID {
 			delete(props, "broker.id")
 			props["node.id"] = nodeName(meta.NodeID)
 		}
-		if _, err := fsys.Stat(filepath.Join(dir, metadata.TopicName+"-0")); err == nil {
+		if _, err := fsys.Stat(filepath.Join(dir, layout.MetadataDir)); err == nil {
 			props["metadata.log.dir"] = dir
 		}
 	}
@@ -136,7 +137,7 @@ func (n *Node) convert(ctx context.Context) error {
 		return n.convertLogs(ctx, dirs)
 	case errors.Is(err, metadata.ErrDamaged), errors.Is(err, metadata.ErrGap), errors.Is(err, metadata.ErrInvalidSnapshot):
 		n.log.Warn("the metadata log cannot be read; metadata is made of what the partitions tell", "err", err)
-		if err := n.fs.RemoveAll(filepath.Join(n.metadataDir(), metadata.TopicName+"-0")); err != nil {
+		if err := n.fs.RemoveAll(filepath.Join(n.metadataDir(), layout.MetadataDir)); err != nil {
 			return err
 		}
 		return n.convertLogs(ctx, dirs)

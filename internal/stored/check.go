@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // MaxStringBytes is the longest string that Apache Kafka reads, also where the encoding has room for more.
@@ -32,16 +34,16 @@ type Check func(key, value []byte) error
 // CheckOf returns the Check of a topic; nil for topics of users.
 func CheckOf(topic string) Check {
 	switch topic {
-	case "__cluster_metadata":
+	case layout.MetadataTopic:
 		return func(_, value []byte) error {
 			m, _, err := DecodeFrame(value)
 			return unreadable(m, err)
 		}
-	case "__consumer_offsets":
+	case layout.OffsetsTopic:
 		return coordinatorCheck(NewGroupKey, NewGroupValue)
-	case "__transaction_state":
+	case layout.TransactionsTopic:
 		return coordinatorCheck(NewTxnKey, NewTxnValue)
-	case "__share_group_state":
+	case layout.ShareStateTopic:
 		return coordinatorCheck(NewShareKey, NewShareValue)
 	}
 	return nil

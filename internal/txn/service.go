@@ -9,12 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
 
 // TransactionsTopic is the topic that holds the state of transactions.
-const TransactionsTopic = "__transaction_state"
+const TransactionsTopic = layout.TransactionsTopic
 
 // Topic is an incarnation of the transaction topic.
 type Topic = coord.Topic

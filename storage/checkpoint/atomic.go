@@ -8,11 +8,12 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // Suffix is appended to the name of a file while its next content is being written.
-const Suffix = ".tmp"
+const Suffix = layout.TmpSuffix
 
 // maxFile bounds what is read into memory: a checkpoint of a million partitions has about 60 MB.
 const maxFile = 1 << 28

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // CleanShutdownFile is the name of the marker that a log directory was stopped cleanly.
-const CleanShutdownFile = ".kafka_cleanshutdown"
+const CleanShutdownFile = layout.CleanShutdownFile
 
 // UnknownBrokerEpoch stands for the broker epoch in a marker that does not tell it.
 const UnknownBrokerEpoch int64 = -1

@@ -6,12 +6,13 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // MetaPropertiesFile is the name of the file that says whose log directory it stands in.
-const MetaPropertiesFile = "meta.properties"
+const MetaPropertiesFile = layout.MetaPropertiesFile
 
 // NoNodeID stands for a node id that a file does not tell.
 const NoNodeID int32 = -1

@@ -7,16 +7,17 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // Names of the offset checkpoints in a log directory.
 const (
-	RecoveryPointFile  = "recovery-point-offset-checkpoint"
-	LogStartFile       = "log-start-offset-checkpoint"
-	HighWatermarkFile  = "replication-offset-checkpoint"
-	CleanerOffsetsFile = "cleaner-offset-checkpoint"
+	RecoveryPointFile  = layout.RecoveryPointFile
+	LogStartFile       = layout.LogStartFile
+	HighWatermarkFile  = layout.HighWatermarkFile
+	CleanerOffsetsFile = layout.CleanerOffsetsFile
 )
 
 // ReadOffsets reads an offset checkpoint: "<topic> <partition> <offset>" for each partition. If a partition occurs

@@ -5,12 +5,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // PartitionMetadataFile is the name of the file that says which topic a partition directory belongs to.
-const PartitionMetadataFile = "partition.metadata"
+const PartitionMetadataFile = layout.PartitionMetadataFile
 
 // ReadPartitionMetadata returns the topic id in the partition.metadata file at path. A missing file is
 // fs.ErrNotExist. Versions above 0 are read alike, an all-zero id is refused.

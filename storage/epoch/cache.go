@@ -11,13 +11,14 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // File is the name of the checkpoint in a partition's directory.
-const File = "leader-epoch-checkpoint"
+const File = layout.LeaderEpochFile
 
 // Entry says that the records from StartOffset on, up to the next entry's, were appended in Epoch.
 type Entry struct {

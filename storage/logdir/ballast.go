@@ -12,10 +12,6 @@ import (
 	"github.com/samsalog/samsa/vfs"
 )
 
-// ballastFile lies in the metadata directory and is there to be removed: on a full disk it makes room for the records
-// that free the disk, such as the deletion of a topic.
-const ballastFile = ".samsa-ballast"
-
 // ballast is that file.
 type ballast struct {
 	fs   vfs.FS

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -20,9 +21,9 @@ const (
 )
 
 var checkpointFiles = [checkpointKinds]string{
-	recoveryPoints: checkpoint.RecoveryPointFile,
-	logStarts:      checkpoint.LogStartFile,
-	highWatermarks: checkpoint.HighWatermarkFile,
+	recoveryPoints: layout.RecoveryPointFile,
+	logStarts:      layout.LogStartFile,
+	highWatermarks: layout.HighWatermarkFile,
 }
 
 // offsets is the content of one checkpoint.
@@ -44,7 +45,7 @@ func (m *Manager) readCheckpoints(d *dir) error {
 			return err
 		}
 	}
-	return m.readCheckpoint(d, checkpoint.CleanerOffsetsFile, &d.cleaned)
+	return m.readCheckpoint(d, layout.CleanerOffsetsFile, &d.cleaned)
 }
 
 func (m *Manager) readCheckpoint(d *dir, name string, into *savedCheckpoint) error {
@@ -62,7 +63,7 @@ func (m *Manager) readCheckpoint(d *dir, name string, into *savedCheckpoint) err
 	case errors.Is(err, checkpoint.ErrFormat):
 		m.report(Event{Kind: CheckpointUnreadable, Dir: d.path, Path: path, Count: len(content), Err: err})
 		into.content = content
-		if name == checkpoint.RecoveryPointFile {
+		if name == layout.RecoveryPointFile {
 			d.recoveryPointsLost = true
 			return nil // it stays as it is for a start that follows a crash of this one
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/storage/checkpoint"
 )
 
@@ -74,7 +75,7 @@ func (m *Manager) closeDir(d *dir) error {
 	if !m.deservesMarker(d) {
 		return nil
 	}
-	marker := d.file(checkpoint.CleanShutdownFile)
+	marker := d.file(layout.CleanShutdownFile)
 	if err := checkpoint.WriteCleanShutdown(m.o.FS, marker, m.o.BrokerEpoch()); err != nil {
 		return fmt.Errorf("%s: %w", d.path, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -112,7 +113,7 @@ func (m *Manager) changeCleaned(d *dir, change func(offsets)) error {
 	})
 	m.mu.RUnlock()
 	d.cleaned.known = false
-	if err := checkpoint.WriteOffsets(m.o.FS, d.file(checkpoint.CleanerOffsetsFile), content); err != nil {
+	if err := checkpoint.WriteOffsets(m.o.FS, d.file(layout.CleanerOffsetsFile), content); err != nil {
 		return err
 	}
 	d.cleaned = savedCheckpoint{content: content, known: true}

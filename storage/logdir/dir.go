@@ -13,11 +13,6 @@ import (
 
 // Names at the top level of a log directory that are not partitions.
 const (
-	lockFile = ".lock"
-	// metadataDirName is the metadata quorum's log. It has an owner of its own.
-	metadataDirName = "__cluster_metadata-0"
-	// remoteCacheName holds index files of remote segments.
-	remoteCacheName = "remote-log-index-cache"
 	// lostAndFound belongs to the file system.
 	lostAndFound = "lost+found"
 )

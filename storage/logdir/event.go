@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
-	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/cleaner"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -150,11 +150,11 @@ func (e Event) String() string {
 // withoutEntry says what it means for a partition that the checkpoint at path no longer tells of it.
 func withoutEntry(path string) string {
 	switch filepath.Base(path) {
-	case checkpoint.LogStartFile:
+	case layout.LogStartFile:
 		return "the log starts with its oldest segment: records that were deleted by request and are still on disk can be read again"
-	case checkpoint.HighWatermarkFile:
+	case layout.HighWatermarkFile:
 		return "the leader finds the high watermark again"
-	case checkpoint.CleanerOffsetsFile:
+	case layout.CleanerOffsetsFile:
 		return "compaction goes over the whole log once more"
 	}
 	return "a log that was not closed in order is checked from its begin"

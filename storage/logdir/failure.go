@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"runtime/debug"
+
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // logFailed hears of the first failed write or fsync of a log.
@@ -62,10 +64,10 @@ func (m *Manager) unlock(d *dir) {
 		return
 	}
 	gone := d.killed && !m.began.Load() // a directory that is refused stays as it was found
-	gone = gone || m.o.FS.Remove(d.file(lockFile)) == nil
+	gone = gone || m.o.FS.Remove(d.file(layout.LockFile)) == nil
 	_ = d.lock.Close() // the process may end now or go on: either way nobody uses the directory
 	if !gone {
-		_ = m.o.FS.Remove(d.file(lockFile))
+		_ = m.o.FS.Remove(d.file(layout.LockFile))
 	}
 	d.lock = nil
 }

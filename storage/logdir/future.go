@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -44,7 +45,7 @@ var (
 
 func (m *Manager) loadFuture(d *dir, j job, want Want) error {
 	path := d.file(j.name)
-	id, err := checkpoint.ReadPartitionMetadata(m.o.FS, filepath.Join(path, checkpoint.PartitionMetadataFile))
+	id, err := checkpoint.ReadPartitionMetadata(m.o.FS, filepath.Join(path, layout.PartitionMetadataFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return errNoTopicID
 	}

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // Want tells whether the partition with that topic id (zero: its directory does not tell) is hosted here, and with
@@ -64,7 +64,7 @@ func (m *Manager) Load(ctx context.Context, want Want) error {
 
 // beginLoad removes the marker, reads the checkpoints and lists the partitions of a directory.
 func (m *Manager) beginLoad(d *dir) ([]job, error) {
-	if err := checkpoint.RemoveCleanShutdown(m.o.FS, d.file(checkpoint.CleanShutdownFile)); err != nil { // DIR-2
+	if err := checkpoint.RemoveCleanShutdown(m.o.FS, d.file(layout.CleanShutdownFile)); err != nil { // DIR-2
 		return nil, err
 	}
 	if err := m.readCheckpoints(d); err != nil {
@@ -103,7 +103,7 @@ func (m *Manager) sort(d *dir, e fs.DirEntry) (job, bool) {
 			m.mu.Unlock()
 		}
 		return job{}, false
-	case e.Name() == metadataDirName, e.Name() == remoteCacheName, e.Name() == lostAndFound:
+	case e.Name() == layout.MetadataDir, e.Name() == layout.RemoteCacheDir, e.Name() == lostAndFound:
 		return job{}, false
 	}
 	path := d.file(e.Name())
@@ -201,7 +201,7 @@ func (m *Manager) loadOne(d *dir, j job, want Want) {
 
 func (m *Manager) tryLoad(d *dir, j job, want Want) error {
 	path := d.file(j.name)
-	file := filepath.Join(path, checkpoint.PartitionMetadataFile)
+	file := filepath.Join(path, layout.PartitionMetadataFile)
 	id, err := checkpoint.ReadPartitionMetadata(m.o.FS, file)
 	stored, missing := err == nil, errors.Is(err, fs.ErrNotExist)
 	if missing {
@@ -241,7 +241,7 @@ func (m *Manager) isForeign(path string) (bool, error) {
 		return false, err
 	}
 	for _, f := range files {
-		if _, ok := segment.ParseName(f.Name()); ok {
+		if _, ok := layout.ParseFile(f.Name()); ok {
 			return false, nil
 		}
 	}

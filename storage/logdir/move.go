@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/millis"
 	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/record"
@@ -93,7 +94,7 @@ func (m *Manager) createFuture(d *dir, l *storage.Log) (*entry, error) {
 		return nil, err
 	}
 	path := d.file(FormatName(l.TopicPartition(), Future, unique))
-	if len(filepath.Base(path)) > maxName {
+	if len(filepath.Base(path)) > layout.MaxName {
 		return nil, fmt.Errorf("%w: %s", ErrNameTooLong, filepath.Base(path))
 	}
 	e := &entry{dir: d}

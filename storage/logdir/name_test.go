@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -63,7 +64,7 @@ func TestFormatName(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%v %v: %s, want %s", c.tp, c.kind, got, c.want)
 		}
-		if c.kind != Future && len(got) > maxName {
+		if c.kind != Future && len(got) > layout.MaxName {
 			t.Errorf("%s has %d bytes", got, len(got))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/throttle"
@@ -28,7 +29,7 @@ func Open(o Options) (*Manager, error) {
 	}
 	m.delays = newDelays(m.report)
 	m.o.FS = m.handles.Patient()
-	m.ballast = &ballast{fs: m.o.FS, path: filepath.Join(o.MetadataDir, ballastFile), size: o.BallastBytes}
+	m.ballast = &ballast{fs: m.o.FS, path: filepath.Join(o.MetadataDir, layout.BallastFile), size: o.BallastBytes}
 	if err := m.openDirs(); err != nil {
 		cancel()
 		m.wait()
@@ -115,10 +116,10 @@ func (m *Manager) openDir(d *dir) error {
 	if err != nil {
 		return err
 	}
-	if _, err := m.o.FS.Stat(d.file(lockFile)); err == nil {
+	if _, err := m.o.FS.Stat(d.file(layout.LockFile)); err == nil {
 		d.killed = true
 	}
-	err = m.ballast.retry(func() error { d.lock, err = m.o.FS.Lock(d.file(lockFile)); return err })
+	err = m.ballast.retry(func() error { d.lock, err = m.o.FS.Lock(d.file(layout.LockFile)); return err })
 	if errors.Is(err, vfs.ErrLocked) {
 		return fmt.Errorf("%w: %s: %w; stop the other broker on it, or choose another directory", ErrLocked, d.path, err)
 	}
@@ -129,21 +130,21 @@ func (m *Manager) openDir(d *dir) error {
 		return err
 	}
 	if !m.holdsMetadata(d) {
-		if _, err := m.o.FS.Stat(d.file(metadataDirName)); err == nil {
-			return fmt.Errorf("%w: %s is in %s, but metadata.log.dir is %s", ErrInconsistent, metadataDirName, d.path, m.o.MetadataDir)
+		if _, err := m.o.FS.Stat(d.file(layout.MetadataDir)); err == nil {
+			return fmt.Errorf("%w: %s is in %s, but metadata.log.dir is %s", ErrInconsistent, layout.MetadataDir, d.path, m.o.MetadataDir)
 		}
 	}
-	d.brokerEpoch, d.clean, err = checkpoint.ReadCleanShutdown(m.o.FS, d.file(checkpoint.CleanShutdownFile))
+	d.brokerEpoch, d.clean, err = checkpoint.ReadCleanShutdown(m.o.FS, d.file(layout.CleanShutdownFile))
 	return err
 }
 
 // openMeta reads meta.properties, and draws a directory id where an older release did not.
 func (m *Manager) openMeta(d *dir) error {
-	path := d.file(checkpoint.MetaPropertiesFile)
+	path := d.file(layout.MetaPropertiesFile)
 	var err error
 	d.meta, err = checkpoint.ReadMetaProperties(m.o.FS, path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %s has no %s; if it should, its disk may not be mounted", ErrNotFormatted, d.path, checkpoint.MetaPropertiesFile)
+		return fmt.Errorf("%w: %s has no %s; if it should, its disk may not be mounted", ErrNotFormatted, d.path, layout.MetaPropertiesFile)
 	}
 	if err != nil {
 		return err
@@ -169,7 +170,7 @@ func (m *Manager) writeMeta() {
 		if !d.rewrite || d.err() != nil {
 			continue
 		}
-		if err := checkpoint.WriteMetaProperties(m.o.FS, d.file(checkpoint.MetaPropertiesFile), d.meta, m.o.Now()); err != nil {
+		if err := checkpoint.WriteMetaProperties(m.o.FS, d.file(layout.MetaPropertiesFile), d.meta, m.o.Now()); err != nil {
 			m.failDir(d, err)
 			continue
 		}
@@ -190,7 +191,7 @@ func (m *Manager) Found() ([]record.TopicPartition, error) {
 		}
 		for _, e := range entries {
 			name, err := ParseName(e.Name())
-			if err == nil && e.IsDir() && name.Kind == Current && e.Name() != metadataDirName {
+			if err == nil && e.IsDir() && name.Kind == Current && e.Name() != layout.MetadataDir {
 				found = append(found, name.TopicPartition)
 			}
 		}
@@ -242,7 +243,7 @@ func Format(fsys vfs.FS, dir string, meta checkpoint.MetaProperties) error {
 	if err := fsys.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	path := filepath.Join(dir, checkpoint.MetaPropertiesFile)
+	path := filepath.Join(dir, layout.MetaPropertiesFile)
 	if _, err := fsys.Stat(path); err == nil {
 		return fmt.Errorf("%w: %s", ErrAlreadyFormatted, dir)
 	} else if !errors.Is(err, fs.ErrNotExist) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
@@ -20,7 +21,7 @@ func TestOpenLocks(t *testing.T) {
 		t.Errorf("second Manager: %v", err)
 	}
 	mustClose(t, m)
-	if got := list(t, r.fs, "/data1"); hasSuffix(got, lockFile) {
+	if got := list(t, r.fs, "/data1"); hasSuffix(got, layout.LockFile) {
 		t.Errorf("after a clean stop: %v", got)
 	}
 	mustClose(t, r.open())

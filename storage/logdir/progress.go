@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // tellProgress is how often the progress of loading one directory is reported at most.
@@ -87,10 +87,10 @@ func (m *Manager) toRecover(path string, rp record.Offset) int64 {
 	sum := int64(0)
 	var before fs.DirEntry // the last segment at or below the recovery point
 	for _, e := range entries {
-		if filepath.Ext(e.Name()) != segment.LogSuffix {
+		if filepath.Ext(e.Name()) != layout.LogSuffix {
 			continue
 		}
-		base, ok := segment.ParseName(e.Name())
+		base, ok := layout.ParseFile(e.Name())
 		switch {
 		case !ok:
 		case base.Base <= rp:

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/vfs"
@@ -301,7 +302,7 @@ func TestR13BallastMakesRoomForMetadata(t *testing.T) {
 	dropped := atomic.Bool{}
 	r := format(t, mem, 1)
 	r.fs = vfs.NewFault(d, func(op vfs.Op) error {
-		if op.Kind == vfs.OpRemove && strings.HasSuffix(op.Path, ballastFile) {
+		if op.Kind == vfs.OpRemove && strings.HasSuffix(op.Path, layout.BallastFile) {
 			dropped.Store(true)
 			d.full.Store(false)
 		}
@@ -310,7 +311,7 @@ func TestR13BallastMakesRoomForMetadata(t *testing.T) {
 	r.change = func(o *Options) { o.BallastBytes = 1 << 16 }
 	m := r.open()
 	defer mustClose(t, m)
-	if errs := m.checkSpace(); errs == nil && len(get(t, mem, "/data0/"+ballastFile)) != 1<<16 {
+	if errs := m.checkSpace(); errs == nil && len(get(t, mem, "/data0/"+layout.BallastFile)) != 1<<16 {
 		t.Fatal("there is no ballast")
 	}
 	f, err := m.MetadataFS().OpenFile("/data0/x", os.O_RDWR|os.O_CREATE, 0o644)
@@ -326,7 +327,7 @@ func TestR13BallastMakesRoomForMetadata(t *testing.T) {
 		t.Errorf("written: %q", got)
 	}
 	m.checkSpace()
-	if get(t, mem, "/data0/"+ballastFile) == "missing" {
+	if get(t, mem, "/data0/"+layout.BallastFile) == "missing" {
 		t.Error("there is room, but no new ballast")
 	}
 }

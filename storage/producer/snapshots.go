@@ -12,12 +12,13 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // Suffix ends the name of every snapshot file.
-const Suffix = ".snapshot"
+const Suffix = layout.SnapshotSuffix
 
 // SnapshotName is the name of the snapshot of the state before offset o.
 func SnapshotName(o record.Offset) string { return fmt.Sprintf("%020d%s", o, Suffix) }

@@ -1,37 +1,34 @@
 package segment
 
 import (
-	"fmt"
-	"strconv"
-	"strings"
-
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 )
 
 // Names in a partition directory. A segment file is its base offset in 20 digits and a suffix that says what it holds;
 // a second suffix says that an operation is under way.
 const (
-	LogSuffix         = ".log"
-	OffsetIndexSuffix = ".index"
-	TimeIndexSuffix   = ".timeindex"
-	TxnIndexSuffix    = ".txnindex"
+	LogSuffix         = layout.LogSuffix
+	OffsetIndexSuffix = layout.OffsetIndexSuffix
+	TimeIndexSuffix   = layout.TimeIndexSuffix
+	TxnIndexSuffix    = layout.TxnIndexSuffix
 
 	// DeletedSuffix: to be unlinked after a delay.
-	DeletedSuffix = ".deleted"
+	DeletedSuffix = layout.DeletedSuffix
 	// CleanedSuffix: output of compaction that is still being written.
-	CleanedSuffix = ".cleaned"
+	CleanedSuffix = layout.CleanedSuffix
 	// SwapSuffix: finished output that is being swapped in.
-	SwapSuffix = ".swap"
+	SwapSuffix = layout.SwapSuffix
 	// TmpSuffix: the new content of a file that is written before it is renamed.
-	TmpSuffix = ".tmp"
+	TmpSuffix = layout.TmpSuffix
 
 	// LeaderEpochFile holds the leader epoch history, PartitionMetadataFile the topic id.
-	LeaderEpochFile       = "leader-epoch-checkpoint"
-	PartitionMetadataFile = "partition.metadata"
+	LeaderEpochFile       = layout.LeaderEpochFile
+	PartitionMetadataFile = layout.PartitionMetadataFile
 )
 
 // FileName is the name of a segment's file.
-func FileName(base record.Offset, suffix string) string { return fmt.Sprintf("%020d%s", base, suffix) }
+func FileName(base record.Offset, suffix string) string { return layout.FileName(base, suffix) }
 
 // Name is a parsed file name.
 type Name struct {
@@ -45,26 +42,6 @@ type Name struct {
 
 // ParseName tells the files of segments from others. Padding is not required, as Kafka does not.
 func ParseName(name string) (Name, bool) {
-	digits, rest, ok := strings.Cut(name, ".")
-	if !ok {
-		return Name{}, false
-	}
-	n, err := strconv.ParseInt(digits, 10, 64)
-	if err != nil || n < 0 {
-		return Name{}, false
-	}
-	out := Name{Base: record.Offset(n)}
-	rest = "." + rest
-	for _, state := range []string{DeletedSuffix, CleanedSuffix, SwapSuffix, TmpSuffix} {
-		if cut, ok := strings.CutSuffix(rest, state); ok {
-			rest, out.State = cut, state
-			break
-		}
-	}
-	switch rest {
-	case LogSuffix, OffsetIndexSuffix, TimeIndexSuffix, TxnIndexSuffix:
-		out.Suffix = rest
-		return out, true
-	}
-	return Name{}, false
+	f, ok := layout.ParseFile(name)
+	return Name(f), ok
 }

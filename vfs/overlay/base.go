@@ -12,12 +12,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/pathtext"
 	"github.com/samsalog/samsa/vfs"
 )
-
-// lockFile is what a broker locks in each of its directories.
-const lockFile = ".lock"
 
 // guard watches one root.
 type guard struct {
@@ -39,7 +37,7 @@ func (f *FS) guard() error {
 		locker, ok := f.o.Base.(vfs.SharedLocker)
 		if ok {
 			var err error
-			g.shared, err = locker.LockShared(filepath.Join(root, lockFile))
+			g.shared, err = locker.LockShared(filepath.Join(root, layout.LockFile))
 			switch {
 			case errors.Is(err, vfs.ErrLocked):
 				return fmt.Errorf("%w: %s: %w; what it changes meanwhile would be read half old, half new: stop it first, or copy the directory", ErrInUse, root, err)
@@ -60,8 +58,8 @@ func (f *FS) Disturbed() error {
 		if g.shared != nil {
 			continue
 		}
-		if _, err := f.o.Base.Stat(filepath.Join(g.root, lockFile)); err == nil {
-			return fmt.Errorf("%w: %s has got a %s", ErrInUse, g.root, lockFile)
+		if _, err := f.o.Base.Stat(filepath.Join(g.root, layout.LockFile)); err == nil {
+			return fmt.Errorf("%w: %s has got a %s", ErrInUse, g.root, layout.LockFile)
 		}
 	}
 	return nil
@@ -153,7 +151,7 @@ func (f *FS) sum(hash io.Writer, dir string) error {
 		if err != nil {
 			return err
 		}
-		if e.Name() != lockFile {
+		if e.Name() != layout.LockFile {
 			fmt.Fprintf(hash, "%q %d %d\n", path, info.Size(), info.ModTime().UnixNano())
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -17,7 +18,7 @@ func TestBaseThatCannotLockIsRead(t *testing.T) {
 	if err := base.MkdirAll("/d", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	write(t, base, "/d/"+lockFile, "")
+	write(t, base, "/d/"+layout.LockFile, "")
 	over, err := Open(Options{Base: lockless{base}, Roots: []string{"/d"}, Scratch: vfs.NewMem(), Dir: "/scratch"})
 	if err != nil {
 		t.Fatal(err)

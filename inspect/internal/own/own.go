@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/logdir"
 )
 
 // maxRecordBytes bounds a record that is unpacked to be judged.
@@ -24,10 +24,10 @@ func At(dir string) *Log {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs
 	}
-	name, err := logdir.ParseName(filepath.Base(dir))
+	name, err := layout.ParseDir(filepath.Base(dir))
 	topic := name.TopicPartition.Topic
 	if check := stored.CheckOf(topic); err == nil && check != nil {
-		return &Log{check: check, Metadata: topic == "__cluster_metadata"}
+		return &Log{check: check, Metadata: topic == layout.MetadataTopic}
 	}
 	return nil
 }

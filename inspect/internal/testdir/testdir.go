@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -70,7 +71,7 @@ func Tree(t testing.TB, fsys vfs.FS, dir string) map[string]string {
 			for k, v := range Tree(t, fsys, path) {
 				all[k] = v
 			}
-		case e.Name() != ".lock":
+		case e.Name() != layout.LockFile:
 			all[path] = string(Get(t, fsys, path))
 		}
 	}

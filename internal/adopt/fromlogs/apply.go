@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
@@ -23,7 +24,6 @@ const (
 	// partition, which every broker removes.
 	stagePrefix = "samsa-adopt-0."
 	stageSuffix = "-delete"
-	lockFile    = ".lock"
 
 	// idBlock is how many producer ids are given out at once.
 	idBlock = 1000
@@ -67,7 +67,7 @@ type held struct {
 
 func (p *Plan) lock() (locks []held, err error) {
 	for _, d := range p.Directories {
-		path := filepath.Join(d.Path, lockFile)
+		path := filepath.Join(d.Path, layout.LockFile)
 		_, missing := p.o.FS.Stat(path)
 		lock, err := p.o.FS.Lock(path)
 		if errors.Is(err, vfs.ErrLocked) {
@@ -256,7 +256,7 @@ func (p *Plan) writeIDs() error {
 			if x.Dir == "" || x.HasID {
 				continue
 			}
-			if err := checkpoint.WritePartitionMetadata(p.o.FS, filepath.Join(x.Dir, checkpoint.PartitionMetadataFile), t.ID); err != nil {
+			if err := checkpoint.WritePartitionMetadata(p.o.FS, filepath.Join(x.Dir, layout.PartitionMetadataFile), t.ID); err != nil {
 				return err
 			}
 		}
@@ -318,7 +318,7 @@ func (p *Plan) writeOthers() error {
 
 func (p *Plan) writeMeta(d Directory, version int) error {
 	meta := checkpoint.MetaProperties{ClusterID: p.ClusterID, NodeID: p.NodeID, DirectoryID: d.ID, Version: version}
-	return checkpoint.WriteMetaProperties(p.o.FS, filepath.Join(d.Path, checkpoint.MetaPropertiesFile), meta, p.o.Now())
+	return checkpoint.WriteMetaProperties(p.o.FS, filepath.Join(d.Path, layout.MetaPropertiesFile), meta, p.o.Now())
 }
 
 // finish takes the mark away.

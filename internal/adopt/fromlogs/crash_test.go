@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/samsalog/samsa/internal/adopt/internal/adopttest"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/record"
@@ -164,7 +165,7 @@ func unchanged(t *testing.T, before, now map[string]string, dirs []string) {
 		root := dirs[slices.IndexFunc(dirs, func(d string) bool { return strings.HasPrefix(path, d+"/") })]
 		name, _, _ := strings.Cut(strings.TrimPrefix(path, root+"/"), "/")
 		_, was := before[path]
-		known := was || name == metadataName || isStage(name) || strings.HasSuffix(path, ".tmp") || name == lockFile ||
+		known := was || name == metadataName || isStage(name) || strings.HasSuffix(path, ".tmp") || name == layout.LockFile ||
 			filepath.Base(path) == checkpoint.PartitionMetadataFile || name == checkpoint.MetaPropertiesFile
 		if !known {
 			t.Errorf("%s was left", path)

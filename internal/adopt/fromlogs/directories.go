@@ -9,15 +9,14 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
 )
 
 const (
-	metadataName = metadata.TopicName + "-0"
+	metadataName = layout.MetadataDir
 	// unfinished is a file in a metadata directory that Apply has not finished with.
 	unfinished = "samsa-adopting"
 )
@@ -70,7 +69,7 @@ func (p *Plan) directory(path string) (Directory, checkpoint.MetaProperties, err
 	if _, err := p.o.FS.ReadDir(path); err != nil {
 		return d, checkpoint.MetaProperties{}, err
 	}
-	meta, err := checkpoint.ReadMetaProperties(p.o.FS, filepath.Join(path, checkpoint.MetaPropertiesFile))
+	meta, err := checkpoint.ReadMetaProperties(p.o.FS, filepath.Join(path, layout.MetaPropertiesFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		meta = checkpoint.MetaProperties{NodeID: checkpoint.NoNodeID}
@@ -161,7 +160,7 @@ func (p *Plan) findIn(ctx context.Context, root int, topics map[string]*Topic) e
 	if err != nil {
 		return err
 	}
-	cleaned, err := checkpoint.ReadOffsets(p.o.FS, filepath.Join(d.Path, checkpoint.CleanerOffsetsFile))
+	cleaned, err := checkpoint.ReadOffsets(p.o.FS, filepath.Join(d.Path, layout.CleanerOffsetsFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.note("%s: which topics were compacted has to be told from their records: %v", d.Path, err)
 	}
@@ -170,19 +169,19 @@ func (p *Plan) findIn(ctx context.Context, root int, topics map[string]*Topic) e
 			return err
 		}
 		path := filepath.Join(d.Path, e.Name())
-		name, err := logdir.ParseName(e.Name())
+		name, err := layout.ParseDir(e.Name())
 		switch {
 		case !e.IsDir(), e.Name() == metadataName, isStage(e.Name()):
 			continue
 		case err != nil:
 			p.note("%s is no partition; Samsa leaves it alone, an Apache Kafka may refuse to start", path)
 			continue
-		case name.Kind != logdir.Current:
+		case name.Kind != layout.Current:
 			d.Aside = append(d.Aside, path)
 			continue
 		}
 		x := &Partition{Number: name.TopicPartition.Partition, Dir: path, root: root}
-		x.id, err = checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(path, checkpoint.PartitionMetadataFile))
+		x.id, err = checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(path, layout.PartitionMetadataFile))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -3,17 +3,14 @@ package fromlogs
 import (
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // Topics in which brokers keep state, with Kafka's numbers of partitions for new ones.
 const (
-	offsetsTopic = "__consumer_offsets"
-	txnTopic     = "__transaction_state"
-	shareTopic   = "__share_group_state"
-
 	usualCount   = 50
 	mostCounts   = 10000
 	internalScan = 16 << 20 // bytes of each partition that are read for names
@@ -25,14 +22,14 @@ func internal(topic string) bool { return internalSettings(topic) != nil }
 func internalSettings(topic string) map[string]string {
 	const segmentBytes = "104857600"
 	switch topic {
-	case offsetsTopic:
+	case layout.OffsetsTopic:
 		return map[string]string{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": segmentBytes}
-	case txnTopic:
+	case layout.TransactionsTopic:
 		return map[string]string{
 			"cleanup.policy": "compact", "compression.type": "uncompressed", "min.insync.replicas": "1",
 			"segment.bytes": segmentBytes, "unclean.leader.election.enable": "false",
 		}
-	case shareTopic:
+	case layout.ShareStateTopic:
 		return map[string]string{
 			"cleanup.policy": "delete", "compression.type": "producer", "min.insync.replicas": "1", "retention.ms": "-1",
 			"segment.bytes": segmentBytes,
@@ -88,9 +85,9 @@ type nameOf func(r record.Record) (string, record.ProducerID)
 // namesOf returns the reader of a topic, nil for other topics.
 func namesOf(topic string) nameOf {
 	switch topic {
-	case offsetsTopic:
+	case layout.OffsetsTopic:
 		return func(r record.Record) (string, record.ProducerID) { return groupName(r.Key), record.NoProducerID }
-	case txnTopic:
+	case layout.TransactionsTopic:
 		return txnName
 	}
 	return nil
@@ -136,7 +133,7 @@ func (p *Plan) names(x *Partition, nameOf nameOf, visit func(string)) error {
 	seen := map[string]bool{}
 	left := int64(internalScan)
 	for _, g := range list.Segments {
-		f, err := logfile.Open(p.o.FS, list.Path(g.Base, segment.LogSuffix))
+		f, err := logscan.Open(p.o.FS, list.Path(g.Base, layout.LogSuffix))
 		if err != nil {
 			return err
 		}
@@ -160,10 +157,10 @@ func (p *Plan) names(x *Partition, nameOf nameOf, visit func(string)) error {
 const maxRecord = 64 << 20
 
 // eachRecord visits the data records of a file up to a byte, or up to where it cannot be read.
-func eachRecord(f *logfile.File, end int64, visit func(record.Record)) {
-	r := logfile.NewReader(f, 0, end)
+func eachRecord(f *logscan.File, end int64, visit func(record.Record)) {
+	r := logscan.NewReader(f, 0, end)
 	defer r.Close()
-	r.Depth = logfile.Records
+	r.Depth = logscan.Records
 	for r.Next() && r.Valid() {
 		if r.Header().IsControl() {
 			continue

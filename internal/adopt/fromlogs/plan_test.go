@@ -13,6 +13,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/adopt/internal/adopttest"
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/internal/testarchive"
@@ -166,9 +167,9 @@ func TestTheNumberOfOffsetsPartitionsIsTold(t *testing.T) {
 			key := &stored.OffsetCommitKey{Group: group, Topic: "t"}
 			b := record.NewBuilder(record.BuilderOptions{})
 			b.Append(1, encoded(stored.AppendKey(nil, key)), encoded(stored.AppendValue(nil, &stored.OffsetCommitValue{}, 3)), nil)
-			testarchive.Put(t, mem, filepath.Join(dir, fmt.Sprintf("%s-%d", offsetsTopic, n), "00000000000000000000.log"), b.Build())
+			testarchive.Put(t, mem, filepath.Join(dir, fmt.Sprintf("%s-%d", layout.OffsetsTopic, n), "00000000000000000000.log"), b.Build())
 		}
-		x, _ := topic(t, plan(t, options(mem, dir)), offsetsTopic)
+		x, _ := topic(t, plan(t, options(mem, dir)), layout.OffsetsTopic)
 		if got := int32(len(x.Partitions)); got != count {
 			t.Errorf("%d partitions of %d (the last that is here is %d)", got, count, most)
 		}

@@ -6,10 +6,11 @@ import (
 	"path/filepath"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/epoch"
 	"github.com/samsalog/samsa/storage/producer"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // sampleBatches is how many headers are read of each segment but the last, of which all are.
@@ -80,12 +81,12 @@ func (p *Plan) look(x *Partition) (held bool, err error) {
 // headers reads headers of one segment.
 func (p *Plan) headers(x *Partition, list *logfile.Partition, i int) error {
 	g := list.Segments[i]
-	f, err := logfile.Open(p.o.FS, list.Path(g.Base, segment.LogSuffix))
+	f, err := logscan.Open(p.o.FS, list.Path(g.Base, layout.LogSuffix))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // it was only read
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	s, last := &x.sample, i+1 == len(list.Segments)
 	next := record.Offset(-1)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/adopt"
-	"github.com/samsalog/samsa/storage/segment"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -292,7 +292,7 @@ func (s *saving) place(i int) (string, error) {
 func (s *saving) anyFile(dir string) (string, error) {
 	entries, err := s.FS.ReadDir(dir)
 	for _, e := range entries {
-		if e.Type().IsRegular() && e.Name() != lockFile {
+		if e.Type().IsRegular() && e.Name() != layout.LockFile {
 			return filepath.Join(dir, e.Name()), err
 		}
 	}
@@ -315,7 +315,7 @@ func (s *saving) walk(ctx context.Context, i int, dir, rel string) error {
 			return err
 		}
 		switch {
-		case rel == "" && e.Name() == lockFile && !s.had[i]:
+		case rel == "" && e.Name() == layout.LockFile && !s.had[i]:
 		case rel == "" && e.IsDir() && e.Name() == lostFound:
 		case e.IsDir():
 			if err := s.w.add(line{Kind: "dir", Dir: i, Path: filepath.ToSlash(name), Perm: uint32(info.Mode().Perm())}); err != nil {
@@ -337,15 +337,15 @@ func (s *saving) walk(ctx context.Context, i int, dir, rel string) error {
 
 // isLog reports whether a file is the log of a segment, in whatever state: append-only, and large.
 func isLog(name string) bool {
-	n, ok := segment.ParseName(name)
-	return ok && n.Suffix == segment.LogSuffix
+	n, ok := layout.ParseFile(name)
+	return ok && n.Suffix == layout.LogSuffix
 }
 
 // file saves one file.
 func (s *saving) file(i int, path, rel string, info fs.FileInfo) error {
 	l := line{Kind: "file", Dir: i, Path: filepath.ToSlash(rel), Perm: uint32(info.Mode().Perm()), ModTime: info.ModTime().UnixNano()}
 	s.sum.Files++
-	if rel == lockFile && info.Size() == 0 {
+	if rel == layout.LockFile && info.Size() == 0 {
 		return s.w.add(l) // to open and close it would drop a plain POSIX lock
 	}
 	err := open(s.FS, path, func(f vfs.File, size int64) (err error) {
@@ -379,7 +379,7 @@ func (s *saving) second(i int, path string, f vfs.File, l *line) error {
 	}
 	s.sum.Linked += l.Keep
 	s.linked++
-	l.Link = fmt.Sprintf("%d-%d%s", i, s.linked, segment.LogSuffix)
+	l.Link = fmt.Sprintf("%d-%d%s", i, s.linked, layout.LogSuffix)
 	if err := vfs.Link(s.FS, path, filepath.Join(s.head.Places[i], l.Link)); err != nil {
 		return err
 	}

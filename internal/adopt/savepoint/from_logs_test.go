@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/samsalog/samsa/internal/adopt/fromlogs"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -37,7 +38,7 @@ func TestRollbackOfFromLogsCutAnywhere(t *testing.T) {
 	testarchive.SyncAll(t, origin, "/")
 	first := int64(0) // operation that changes something but locks
 	_, err = Rollback(context.Background(), vfs.NewFault(origin.Crash(), func(o vfs.Op) error {
-		if first == 0 && o.Kind.Changes() && filepath.Base(o.Path) != lockFile {
+		if first == 0 && o.Kind.Changes() && filepath.Base(o.Path) != layout.LockFile {
 			first = o.N
 		}
 		return nil

@@ -6,6 +6,7 @@ import (
 	"io"
 	"path/filepath"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -22,7 +23,7 @@ type locks struct {
 func lockAll(fsys vfs.FS, dirs []string) (*locks, error) {
 	l := &locks{fs: fsys, dirs: dirs}
 	for _, dir := range dirs {
-		path := filepath.Join(dir, lockFile)
+		path := filepath.Join(dir, layout.LockFile)
 		_, err := fsys.Stat(path)
 		l.had = append(l.had, err == nil)
 		held, err := fsys.Lock(path)
@@ -44,7 +45,7 @@ func (l *locks) release(keep []bool) (err error) {
 	}
 	for i, held := range l.held {
 		if !keep[i] {
-			err = errors.Join(err, l.fs.Remove(filepath.Join(l.dirs[i], lockFile)))
+			err = errors.Join(err, l.fs.Remove(filepath.Join(l.dirs[i], layout.LockFile)))
 		}
 		err = errors.Join(err, held.Close())
 	}

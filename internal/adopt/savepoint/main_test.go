@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -49,7 +50,7 @@ func tree(t testing.TB, fsys vfs.FS, dir string) map[string]string {
 				continue
 			}
 			time := info.ModTime().UnixNano()
-			if e.Name() == lockFile {
+			if e.Name() == layout.LockFile {
 				time = 0
 			}
 			out[path] = fmt.Sprintf("%v %d bytes, %d, %x", info.Mode().Perm(), info.Size(), time, sha256.Sum256(testarchive.Get(t, fsys, path)))

@@ -3,6 +3,7 @@ package savepoint
 import (
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -24,9 +25,9 @@ func TestPathsThatAreNotUTF8(t *testing.T) {
 // A plain POSIX lock is dropped when its process closes any descriptor of the file.
 func TestLockFileIsNotOpened(t *testing.T) {
 	mem := fixture(t)
-	testarchive.Put(t, mem, "/data/"+lockFile, nil)
+	testarchive.Put(t, mem, "/data/"+layout.LockFile, nil)
 	fsys := vfs.NewFault(mem, func(op vfs.Op) error {
-		if op.Kind == vfs.OpOpen && op.Path == "/data/"+lockFile {
+		if op.Kind == vfs.OpOpen && op.Path == "/data/"+layout.LockFile {
 			t.Error(op)
 		}
 		return nil

@@ -11,11 +11,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -154,7 +152,7 @@ func (p *planner) walk(ctx context.Context, i int, dir, rel string) error {
 		l := p.want[i][name]
 		path := filepath.Join(dir, e.Name())
 		switch {
-		case name == lockFile, name == lostFound && e.IsDir():
+		case name == layout.LockFile, name == lostFound && e.IsDir():
 			p.seen[i][name] = true
 		case l == nil || e.IsDir() != (l.Kind == "dir"):
 			err = p.surplus(i, name, e)
@@ -205,7 +203,7 @@ func treeSize(fsys vfs.FS, dir string) (total int64, err error) {
 func (p *planner) add(kind string, i int, rel string, bytes int64, l *line) {
 	s := Step{Kind: kind, Path: filepath.Join(p.m.head.Dirs[i], filepath.FromSlash(rel)), Bytes: bytes, line: l}
 	s.phase, s.rank = rank(kind, rel)
-	if rel == checkpoint.MetaPropertiesFile && p.holdsMetadata(i) {
+	if rel == layout.MetaPropertiesFile && p.holdsMetadata(i) {
 		s.rank = 1
 	}
 	p.plan.Steps = append(p.plan.Steps, s)
@@ -311,7 +309,7 @@ func (p *planner) compare(l *line, path string) error {
 func rank(kind, rel string) (phase, rank int) {
 	dir, file, inside := strings.Cut(rel, "/")
 	switch {
-	case rel == checkpoint.CleanShutdownFile || rel == checkpoint.RecoveryPointFile:
+	case rel == layout.CleanShutdownFile || rel == layout.RecoveryPointFile:
 		return mark, 0
 	case !inside && kind != "mkdir" && kind != "removedir":
 		return top, 0
@@ -373,7 +371,7 @@ func partitionOf(s Step) string {
 
 // first is 1 for the file that a partition is known by.
 func first(s Step) int {
-	if filepath.Base(s.Path) == segment.PartitionMetadataFile {
+	if filepath.Base(s.Path) == layout.PartitionMetadataFile {
 		return 1
 	}
 	return 0
@@ -381,9 +379,9 @@ func first(s Step) int {
 
 // aside is the name under which a partition directory is removed: no broker takes it for the partition any more.
 func aside(name string) string {
-	n, err := logdir.ParseName(name)
-	if err != nil || n.Kind != logdir.Current {
+	n, err := layout.ParseDir(name)
+	if err != nil || n.Kind != layout.Current {
 		return ""
 	}
-	return logdir.FormatName(n.TopicPartition, logdir.Deleted, record.UUID{0: 's', 1: 'a', 2: 'm', 3: 's', 4: 'a'})
+	return layout.FormatDir(n.TopicPartition, layout.Deleted, record.UUID{0: 's', 1: 'a', 2: 'm', 3: 's', 4: 'a'})
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/samsalog/samsa/storage/checkpoint"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -29,7 +29,7 @@ func Rollback(ctx context.Context, fsys vfs.FS, file string, each func(Step)) (p
 	}
 	keep := make([]bool, len(m.head.Dirs))
 	for _, l := range m.lines {
-		keep[l.Dir] = keep[l.Dir] || l.Path == lockFile
+		keep[l.Dir] = keep[l.Dir] || l.Path == layout.LockFile
 	}
 	defer func() {
 		if err != nil { // an interrupted one is not the state of the savepoint
@@ -73,7 +73,7 @@ func (r *rollback) run(ctx context.Context, steps []Step) error {
 
 // unmark takes away what lets a broker trust the directories (SAV-4).
 func (r *rollback) unmark() error {
-	for _, name := range []string{checkpoint.CleanShutdownFile, checkpoint.RecoveryPointFile} {
+	for _, name := range []string{layout.CleanShutdownFile, layout.RecoveryPointFile} {
 		for _, dir := range r.m.head.Dirs {
 			if err := r.fs.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
@@ -131,7 +131,7 @@ func (r *rollback) finish(ctx context.Context, steps []Step) (err error) {
 
 // mark brings recovery points and markers back, and removes what was not there.
 func (r *rollback) mark(steps []Step) error {
-	for _, name := range []string{checkpoint.RecoveryPointFile, checkpoint.CleanShutdownFile} {
+	for _, name := range []string{layout.RecoveryPointFile, layout.CleanShutdownFile} {
 		for i := range r.m.lines {
 			if l := &r.m.lines[i]; l.Kind == "file" && l.Path == name {
 				if err := r.put(l); err != nil {

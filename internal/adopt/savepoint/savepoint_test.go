@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/vfs"
@@ -26,7 +27,7 @@ func upheaval(t testing.TB, fsys vfs.FS, dir string, seed uint64) {
 		must(t, err)
 		for _, e := range entries {
 			path := filepath.Join(at, e.Name())
-			if e.Name() == lockFile { // nobody writes into it
+			if e.Name() == layout.LockFile { // nobody writes into it
 				continue
 			}
 			if e.IsDir() {

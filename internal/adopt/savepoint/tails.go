@@ -9,15 +9,15 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/internal/adopt"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
 // Names at the top of a log directory.
 const (
-	lockFile  = ".lock"
 	lostFound = "lost+found"
 )
 
@@ -62,7 +62,7 @@ func (t *tails) whole(path string, size int64) (int64, error) {
 	if t.points == nil {
 		t.index()
 	}
-	n, _ := segment.ParseName(filepath.Base(path))
+	n, _ := layout.ParseFile(filepath.Base(path))
 	if n.State != "" || size == 0 {
 		return size, nil
 	}
@@ -70,12 +70,12 @@ func (t *tails) whole(path string, size int64) (int64, error) {
 	if err != nil || !read {
 		return size, err
 	}
-	f, err := logfile.Open(t.fs, path)
+	f, err := logscan.Open(t.fs, path)
 	if err != nil {
 		return 0, err
 	}
 	defer f.Close()
-	r := logfile.NewReader(f, 0, size)
+	r := logscan.NewReader(f, 0, size)
 	defer r.Close()
 	whole, next := int64(0), int64(n.Base)
 	for r.Next() && r.Valid() && int64(r.Header().LastOffset()) >= next {
@@ -90,7 +90,7 @@ func (t *tails) whole(path string, size int64) (int64, error) {
 // recovered reports whether a broker that starts reads the segment: from the recovery point on, or because its offset index is missing.
 func (t *tails) recovered(path string, base int64) (bool, error) {
 	dir := filepath.Dir(path)
-	if _, err := t.fs.Stat(strings.TrimSuffix(path, segment.LogSuffix) + segment.OffsetIndexSuffix); errors.Is(err, fs.ErrNotExist) {
+	if _, err := t.fs.Stat(strings.TrimSuffix(path, layout.LogSuffix) + layout.OffsetIndexSuffix); errors.Is(err, fs.ErrNotExist) {
 		return true, nil
 	}
 	point, ok := t.points[dir]

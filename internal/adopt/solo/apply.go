@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
@@ -16,7 +17,6 @@ import (
 )
 
 const (
-	lockFile = ".lock"
 	// metadataFiles are the descriptors of the metadata log: a few segments with their indexes.
 	metadataFiles = 16
 )
@@ -36,7 +36,7 @@ func (p *Plan) Apply() (err error) {
 			continue
 		}
 		meta := checkpoint.MetaProperties{ClusterID: p.ClusterID, NodeID: p.NodeID, DirectoryID: p.directories[path], Version: 1}
-		if err := checkpoint.WriteMetaProperties(p.o.FS, filepath.Join(path, checkpoint.MetaPropertiesFile), meta, p.o.Now()); err != nil {
+		if err := checkpoint.WriteMetaProperties(p.o.FS, filepath.Join(path, layout.MetaPropertiesFile), meta, p.o.Now()); err != nil {
 			return err
 		}
 	}
@@ -48,7 +48,7 @@ func (p *Plan) Apply() (err error) {
 
 // lock keeps brokers out. A lock file that was not there is removed again.
 func (p *Plan) lock(dir string) (unlock func(), err error) {
-	path := filepath.Join(dir, lockFile)
+	path := filepath.Join(dir, layout.LockFile)
 	_, missing := p.o.FS.Stat(path)
 	var lock io.Closer
 	if lock, err = p.o.FS.Lock(path); errors.Is(err, vfs.ErrLocked) {

@@ -9,11 +9,11 @@ import (
 	"slices"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // replica is a partition directory of this node.
@@ -49,7 +49,7 @@ func (p *Plan) survey(ctx context.Context) error {
 
 // identify reads whose a directory is. A broker that was migrated from ZooKeeper keeps a meta.properties of version 0.
 func (p *Plan) identify(root string) error {
-	meta, err := checkpoint.ReadMetaProperties(p.o.FS, filepath.Join(root, checkpoint.MetaPropertiesFile))
+	meta, err := checkpoint.ReadMetaProperties(p.o.FS, filepath.Join(root, layout.MetaPropertiesFile))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && (meta.ClusterID == "" || meta.NodeID == checkpoint.NoNodeID) {
 		return ErrNoMetadata
 	}
@@ -77,7 +77,7 @@ func (p *Plan) list(ctx context.Context, root string) error {
 	if err != nil {
 		return err
 	}
-	marks, err := checkpoint.ReadOffsets(p.o.FS, filepath.Join(root, checkpoint.HighWatermarkFile))
+	marks, err := checkpoint.ReadOffsets(p.o.FS, filepath.Join(root, layout.HighWatermarkFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		p.note("high watermarks are not known: %v", err)
 	}
@@ -85,9 +85,9 @@ func (p *Plan) list(ctx context.Context, root string) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		name, err := logdir.ParseName(e.Name())
+		name, err := layout.ParseDir(e.Name())
 		switch {
-		case err != nil, !e.IsDir(), name.Kind != logdir.Current:
+		case err != nil, !e.IsDir(), name.Kind != layout.Current:
 			continue
 		case name.TopicPartition.Topic == metadata.TopicName:
 			if p.MetadataDir == "" {
@@ -96,7 +96,7 @@ func (p *Plan) list(ctx context.Context, root string) error {
 			continue
 		}
 		x := replica{root: root, path: filepath.Join(root, e.Name()), highWatermark: -1}
-		x.id, err = checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(x.path, checkpoint.PartitionMetadataFile))
+		x.id, err = checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(x.path, layout.PartitionMetadataFile))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -125,12 +125,12 @@ func (p *Plan) logEnd(x *replica) (int64, error) {
 		return 0, err
 	}
 	last := list.Segments[len(list.Segments)-1]
-	f, err := logfile.Open(p.o.FS, list.Path(last.Base, segment.LogSuffix))
+	f, err := logscan.Open(p.o.FS, list.Path(last.Base, layout.LogSuffix))
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = f.Close() }() // it was only read
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	end := last.Base
 	for r.NextHeader() {

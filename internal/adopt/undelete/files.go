@@ -9,19 +9,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/repair"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/epoch"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // target is the name that the directory of a partition is to have.
 func (t *topic) target(x *partition) string {
 	if t.as == "" {
-		return logdir.FormatName(x.of.TopicPartition, logdir.Deleted, t.id)
+		return layout.FormatDir(x.of.TopicPartition, layout.Deleted, t.id)
 	}
 	return record.TopicPartition{Topic: t.as, Partition: x.number()}.String()
 }
@@ -30,7 +28,7 @@ func (t *topic) target(x *partition) string {
 func (p *planner) smallFiles() error {
 	for t, x := range p.each {
 		if t.anew && x.id.IsZero() {
-			p.replace(x.dir, filepath.Join(x.name, checkpoint.PartitionMetadataFile), checkpoint.PartitionMetadata(t.id), fmt.Sprintf("the topic id is %v", t.id))
+			p.replace(x.dir, filepath.Join(x.name, layout.PartitionMetadataFile), checkpoint.PartitionMetadata(t.id), fmt.Sprintf("the topic id is %v", t.id))
 		}
 		known, err := epoch.Read(p.FS, filepath.Join(x.path(), epoch.File))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, checkpoint.ErrFormat) {
@@ -66,15 +64,15 @@ type offsets = map[record.TopicPartition]record.Offset
 // checkpoints plans the files beside the partitions.
 func (p *planner) checkpoints() error {
 	for _, d := range p.dirs {
-		for _, file := range []string{checkpoint.RecoveryPointFile, checkpoint.HighWatermarkFile, checkpoint.CleanerOffsetsFile, checkpoint.LogStartFile} {
+		for _, file := range []string{layout.RecoveryPointFile, layout.HighWatermarkFile, layout.CleanerOffsetsFile, layout.LogStartFile} {
 			if err := p.checkpoint(d, file); err != nil {
 				return err
 			}
 		}
 		for t, x := range p.each {
-			if t.anew && x.dir == d && p.exists(d, checkpoint.CleanShutdownFile) {
+			if t.anew && x.dir == d && p.exists(d, layout.CleanShutdownFile) {
 				why := "an orderly stop does not close deleted partitions: the next start recovers them"
-				p.changes = append(p.changes, repair.Change{Kind: "move", Dir: d.path, Path: checkpoint.CleanShutdownFile, Why: why})
+				p.changes = append(p.changes, repair.Change{Kind: "move", Dir: d.path, Path: layout.CleanShutdownFile, Why: why})
 				break
 			}
 		}
@@ -114,11 +112,11 @@ func (p *planner) correct(d *directory, file string, entries offsets) (why strin
 	for t, x := range p.each {
 		switch tp := (record.TopicPartition{Topic: t.as, Partition: x.number()}); {
 		case x.dir != d || t.as == "" || x.total().lost == 0 && !t.anew:
-		case file == checkpoint.LogStartFile && !t.anew:
+		case file == layout.LogStartFile && !t.anew:
 			delete(entries, tp)
 			lost += x.total().lost
 			why = fmt.Sprintf("%s begins with its oldest segments again, %s earlier", t.as, count(lost, "record"))
-		case file == checkpoint.RecoveryPointFile && x.behindHoles() > entries[tp]:
+		case file == layout.RecoveryPointFile && x.behindHoles() > entries[tp]:
 			entries[tp] = x.behindHoles()
 			why = "offsets are missing between segments of " + t.as + ": recovery begins behind them, or it would drop what follows"
 		}
@@ -154,13 +152,13 @@ func (p *planner) directories() error {
 func (p *planner) segments() {
 	for t, x := range p.each {
 		for _, s := range slices.Backward(x.segments) {
-			for _, suffix := range []string{logfile.SnapshotSuffix, segment.TxnIndexSuffix, segment.TimeIndexSuffix, segment.OffsetIndexSuffix, segment.LogSuffix} {
-				file, why := segment.FileName(s.base, suffix), "it comes back with its segment"
-				if suffix == segment.LogSuffix {
+			for _, suffix := range []string{layout.SnapshotSuffix, layout.TxnIndexSuffix, layout.TimeIndexSuffix, layout.OffsetIndexSuffix, layout.LogSuffix} {
+				file, why := layout.FileName(s.base, suffix), "it comes back with its segment"
+				if suffix == layout.LogSuffix {
 					why = fmt.Sprintf("offsets %d to %d come back, %s", s.base, s.next-1, count(s.records, "record"))
 				}
-				if to := filepath.Join(t.target(x), file); s.deleted && x.files[file+segment.DeletedSuffix] && !x.files[file] {
-					p.rename(x.dir, to+segment.DeletedSuffix, to, why)
+				if to := filepath.Join(t.target(x), file); s.deleted && x.files[file+layout.DeletedSuffix] && !x.files[file] {
+					p.rename(x.dir, to+layout.DeletedSuffix, to, why)
 				}
 			}
 		}

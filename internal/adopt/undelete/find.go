@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/verify"
-	"github.com/samsalog/samsa/storage/logdir"
+	"github.com/samsalog/samsa/internal/layout"
 )
 
 // Remains are deleted records of a topic that are still on disk.
@@ -37,7 +37,7 @@ func Find(ctx context.Context, o Options) ([]Remains, error) {
 		for _, p := range partitions {
 			if lost := p.total().lost; lost > 0 {
 				r.Records, r.Paths = r.Records+lost, append(r.Paths, p.path())
-				r.Urgent = r.Urgent || p.segments[0].next <= p.start && p.of.Kind != logdir.Stray
+				r.Urgent = r.Urgent || p.segments[0].next <= p.start && p.of.Kind != layout.Stray
 			}
 		}
 		if r.Records > 0 {

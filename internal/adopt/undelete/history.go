@@ -13,15 +13,16 @@ import (
 
 	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
 const (
-	metadataLog = metadata.TopicName + "-0"
+	metadataLog = layout.MetadataDir
 	// maxBatchBytes is the largest batch of a metadata log.
 	maxBatchBytes = 8 << 20
 )
@@ -96,7 +97,7 @@ func readHistory(ctx context.Context, fsys vfs.FS, dir string) (*history, error)
 		}
 	}
 	for _, h.tail = range list.Segments {
-		if err := h.read(ctx, fsys, list.Path(h.tail.Base, segment.LogSuffix), from); err != nil {
+		if err := h.read(ctx, fsys, list.Path(h.tail.Base, layout.LogSuffix), from); err != nil {
 			return nil, err
 		}
 	}
@@ -117,7 +118,7 @@ func oldestSnapshot(list *logfile.Partition) (string, record.Offset) {
 
 // read takes in the batches of a file from an offset on, up to a torn end.
 func (h *history) read(ctx context.Context, fsys vfs.FS, path string, from record.Offset) error {
-	return walk(ctx, fsys, path, func(r *logfile.Reader) (bool, error) {
+	return walk(ctx, fsys, path, func(r *logscan.Reader) (bool, error) {
 		if !r.Next() || !r.Valid() {
 			return false, nil
 		}

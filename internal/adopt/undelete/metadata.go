@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/samsalog/samsa/inspect/repair"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage/segment"
 )
 
 // metadata plans one batch for the metadata log, so that all topics and settings change at once.
@@ -99,7 +99,7 @@ func configRecords(topic string, was, now map[string]string) (out []stored.Messa
 
 // append plans records as the last batch of the last leader, in place of a torn end. Nobody else has a copy that could differ.
 func (p *planner) append(records []stored.Message, why string) error {
-	file, at := segment.FileName(record.Offset(p.tail.Base), segment.LogSuffix), p.tail.Log
+	file, at := layout.FileName(record.Offset(p.tail.Base), layout.LogSuffix), p.tail.Log
 	cut := p.found.Cut
 	if cut != nil {
 		at = cut.Position

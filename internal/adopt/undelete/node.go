@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/verify"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
-	"github.com/samsalog/samsa/storage/logdir"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -95,20 +95,20 @@ func (n *node) list(d *directory) error {
 	if err != nil {
 		return err
 	}
-	starts, _ := checkpoint.ReadOffsets(n.FS, filepath.Join(d.path, checkpoint.LogStartFile)) // what cannot be read hides nothing
+	starts, _ := checkpoint.ReadOffsets(n.FS, filepath.Join(d.path, layout.LogStartFile)) // what cannot be read hides nothing
 	for _, e := range entries {
-		of, err := logdir.ParseName(e.Name())
-		if err != nil || !e.IsDir() || e.Name() == metadataLog || of.Kind == logdir.Future {
+		of, err := layout.ParseDir(e.Name())
+		if err != nil || !e.IsDir() || e.Name() == metadataLog || of.Kind == layout.Future {
 			continue
 		}
 		p := &partition{dir: d, name: e.Name(), of: of, start: starts[of.TopicPartition]}
-		p.id, _ = checkpoint.ReadPartitionMetadata(n.FS, filepath.Join(p.path(), checkpoint.PartitionMetadataFile)) // or the name tells
+		p.id, _ = checkpoint.ReadPartitionMetadata(n.FS, filepath.Join(p.path(), layout.PartitionMetadataFile)) // or the name tells
 		l := n.lifeOf(p)
-		removed := !n.alive(l) && (l.born > 0 || of.Kind == logdir.Deleted)
+		removed := !n.alive(l) && (l.born > 0 || of.Kind == layout.Deleted)
 		if removed {
 			p.start = everything
 		}
-		if removed || of.Kind == logdir.Current {
+		if removed || of.Kind == layout.Current {
 			n.partitions[l] = append(n.partitions[l], p)
 		}
 	}
@@ -128,11 +128,11 @@ func (n *node) lifeOf(p *partition) *life {
 }
 
 // idByName is the topic id of a directory that tells none. A new one is the same in every plan until one was carried out.
-func (n *node) idByName(name string, kind logdir.Kind) record.UUID {
-	if t := n.found.Image.Topics.ByName(name); t != nil && kind == logdir.Current {
+func (n *node) idByName(name string, kind layout.Kind) record.UUID {
+	if t := n.found.Image.Topics.ByName(name); t != nil && kind == layout.Current {
 		return t.ID
 	}
-	if l := n.removed[name]; l != nil && kind != logdir.Stray {
+	if l := n.removed[name]; l != nil && kind != layout.Stray {
 		return l.id
 	}
 	sum := sha256.Sum256(fmt.Append(nil, name, n.found.EndOffset, kind, n.found.Image.ClusterID))
@@ -149,7 +149,7 @@ func (n *node) scan(ctx context.Context, l *life, all bool) ([]*partition, error
 		} else if err != nil {
 			return nil, err
 		}
-		if other := best[p.number()]; other == nil || p.of.Kind == logdir.Current || other.of.Kind != logdir.Current && p.end() > other.end() {
+		if other := best[p.number()]; other == nil || p.of.Kind == layout.Current || other.of.Kind != layout.Current && p.end() > other.end() {
 			best[p.number()] = p
 		}
 	}

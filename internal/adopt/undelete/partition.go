@@ -7,11 +7,10 @@ import (
 	"math"
 	"path/filepath"
 
-	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/logscan"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/epoch"
-	"github.com/samsalog/samsa/storage/logdir"
-	"github.com/samsalog/samsa/storage/segment"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -19,7 +18,7 @@ import (
 type partition struct {
 	dir  *directory
 	name string
-	of   logdir.Name
+	of   layout.Dir
 	// id is the topic id in it; zero: none.
 	id record.UUID
 	// start is the offset below which a broker serves nothing of it.
@@ -60,10 +59,10 @@ func (p *partition) scan(ctx context.Context, fsys vfs.FS, all bool) error {
 	p.start, p.files = max(p.start, first), map[string]bool{}
 	for _, e := range entries {
 		p.files[e.Name()] = true
-		n, ok := segment.ParseName(e.Name())
+		n, ok := layout.ParseFile(e.Name())
 		// Compaction gives its output the base of the first segment that it replaces, so the others lie within a segment (UND-5).
-		deleted := n.State == segment.DeletedSuffix && n.Base < first && n.Base >= p.end()
-		if !ok || n.Suffix != segment.LogSuffix || n.State != "" && !deleted || !all && n.Base >= p.start {
+		deleted := n.State == layout.DeletedSuffix && n.Base < first && n.Base >= p.end()
+		if !ok || n.Suffix != layout.LogSuffix || n.State != "" && !deleted || !all && n.Base >= p.start {
 			continue
 		}
 		if err := p.segment(ctx, fsys, e, span{base: n.Base, next: n.Base, deleted: deleted}); err != nil {
@@ -77,7 +76,7 @@ func (p *partition) scan(ctx context.Context, fsys vfs.FS, all bool) error {
 func firstBase(entries []fs.DirEntry) record.Offset {
 	first := everything
 	for _, e := range entries {
-		if n, ok := segment.ParseName(e.Name()); ok && n.Suffix == segment.LogSuffix && (n.State == "" || n.State == segment.SwapSuffix) {
+		if n, ok := layout.ParseFile(e.Name()); ok && n.Suffix == layout.LogSuffix && (n.State == "" || n.State == layout.SwapSuffix) {
 			first = min(first, n.Base)
 		}
 	}
@@ -89,7 +88,7 @@ func (p *partition) segment(ctx context.Context, fsys vfs.FS, e fs.DirEntry, s s
 	if err != nil {
 		return err
 	}
-	err = walk(ctx, fsys, filepath.Join(p.path(), e.Name()), func(r *logfile.Reader) (bool, error) {
+	err = walk(ctx, fsys, filepath.Join(p.path(), e.Name()), func(r *logscan.Reader) (bool, error) {
 		if !r.NextHeader() {
 			return false, nil
 		}
@@ -155,13 +154,13 @@ func (p *partition) behindHoles() record.Offset {
 }
 
 // walk calls step as long as that has more to read. Bytes that are no batch end it without an error: they are for verify.
-func walk(ctx context.Context, fsys vfs.FS, path string, step func(*logfile.Reader) (more bool, err error)) error {
-	f, err := logfile.Open(fsys, path)
+func walk(ctx context.Context, fsys vfs.FS, path string, step func(*logscan.Reader) (more bool, err error)) error {
+	f, err := logscan.Open(fsys, path)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = f.Close() }() // it was only read
-	r := logfile.NewReader(f, 0, f.SizeInBytes)
+	r := logscan.NewReader(f, 0, f.SizeInBytes)
 	defer r.Close()
 	for more := true; more && ctx.Err() == nil; {
 		if more, err = step(r); err != nil {

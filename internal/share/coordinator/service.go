@@ -9,11 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 )
 
 // StateTopic is the topic that holds the state of share partitions.
-const StateTopic = "__share_group_state"
+const StateTopic = layout.ShareStateTopic
 
 // Topic is an incarnation of the state topic.
 type Topic = coord.Topic

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -16,11 +17,11 @@ import (
 // because a snapshot holds what was in it. Each closing waits for the snapshot that was due.
 func Churn(t testing.TB, fsys vfs.FS, dir string) {
 	t.Helper()
-	meta, err := checkpoint.ReadMetaProperties(fsys, filepath.Join(dir, checkpoint.MetaPropertiesFile))
+	meta, err := checkpoint.ReadMetaProperties(fsys, filepath.Join(dir, layout.MetaPropertiesFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := filepath.Join(dir, metadata.TopicName+"-0", "00000000000000000000.log")
+	first := filepath.Join(dir, layout.MetadataDir, "00000000000000000000.log")
 	for range 20 {
 		churn(t, fsys, dir, meta)
 		if _, err := fsys.Stat(first); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
@@ -19,7 +20,7 @@ func Single(t testing.TB, fsys vfs.FS, dirs ...string) *metadata.Image {
 	metas, paths := make([]checkpoint.MetaProperties, len(dirs)), map[record.UUID]string{}
 	for i, dir := range dirs {
 		var err error
-		if metas[i], err = checkpoint.ReadMetaProperties(fsys, filepath.Join(dir, checkpoint.MetaPropertiesFile)); err != nil {
+		if metas[i], err = checkpoint.ReadMetaProperties(fsys, filepath.Join(dir, layout.MetaPropertiesFile)); err != nil {
 			t.Fatal(err)
 		}
 		if metas[i].ClusterID != metas[0].ClusterID || metas[i].NodeID != metas[0].NodeID || metas[i].Version != 1 {
@@ -57,7 +58,7 @@ func placed(t testing.TB, fsys vfs.FS, paths map[record.UUID]string, name string
 		if _, err := fsys.Stat(at); err != nil {
 			continue
 		}
-		got, err := checkpoint.ReadPartitionMetadata(fsys, filepath.Join(at, checkpoint.PartitionMetadataFile))
+		got, err := checkpoint.ReadPartitionMetadata(fsys, filepath.Join(at, layout.PartitionMetadataFile))
 		if err != nil || got != topic || id != directories[0] {
 			t.Fatalf("%s is in %v, with topic id %v of %v, %v; the metadata says %v", name, at, got, topic, err, directories)
 		}

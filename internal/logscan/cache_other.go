@@ -1,6 +1,6 @@
 //go:build !linux
 
-package logfile
+package logscan
 
 import "github.com/samsalog/samsa/vfs"
 

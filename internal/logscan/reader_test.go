@@ -1,4 +1,4 @@
-package logfile
+package logscan
 
 import (
 	"bytes"
@@ -15,8 +15,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/samsalog/samsa/inspect/internal/testdir"
 	"github.com/samsalog/samsa/internal/longtest"
+	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -51,7 +51,7 @@ func logOf(sizes ...int) (log []byte, at []int64) {
 func open(t testing.TB, b []byte) *File {
 	t.Helper()
 	fsys := vfs.NewMem()
-	testdir.Put(t, fsys, "/x.log", b)
+	testarchive.Put(t, fsys, "/x.log", b)
 	f, err := Open(fsys, "/x.log")
 	if err != nil {
 		t.Fatal(err)
@@ -262,7 +262,7 @@ func TestZeros(t *testing.T) {
 func TestFileThatChanges(t *testing.T) {
 	log, at := logOf(200, 300, 400)
 	fsys := vfs.NewMem()
-	testdir.Put(t, fsys, "/x.log", log[:at[1]+7])
+	testarchive.Put(t, fsys, "/x.log", log[:at[1]+7])
 	f, err := Open(fsys, "/x.log")
 	if err != nil {
 		t.Fatal(err)
@@ -306,7 +306,7 @@ func many() (log []byte) {
 // What cannot be read ends the walk with the reason, behind all that could.
 func TestUnreadable(t *testing.T) {
 	fsys := vfs.NewMem()
-	testdir.Put(t, fsys, "/x.log", many())
+	testarchive.Put(t, fsys, "/x.log", many())
 	broken, reads := errors.New("input/output error"), 0
 	var mu sync.Mutex
 	f, err := Open(vfs.NewFault(fsys, func(o vfs.Op) error {

@@ -1,4 +1,4 @@
-package logfile
+package logscan
 
 import (
 	"errors"
@@ -47,7 +47,7 @@ func (w *window) forget() { w.have, w.haveAt = nil, 0 }
 
 // giveBack returns pages that were read, up to position at, to the system.
 func (w *window) giveBack(at int64) {
-	if f, ok := w.f.(*File); ok && at-w.done >= giveBackStep {
+	if f, ok := w.f.(interface{ GiveBack(from, to int64) }); ok && at-w.done >= giveBackStep {
 		f.GiveBack(w.done, at)
 		w.done = at
 	}

@@ -1,0 +1,37 @@
+package layout
+
+// Kafka's names in a log directory.
+const (
+	MetaPropertiesFile = "meta.properties"
+	LockFile           = ".lock"
+	CleanShutdownFile  = ".kafka_cleanshutdown"
+	RecoveryPointFile  = "recovery-point-offset-checkpoint"
+	LogStartFile       = "log-start-offset-checkpoint"
+	HighWatermarkFile  = "replication-offset-checkpoint"
+	CleanerOffsetsFile = "cleaner-offset-checkpoint"
+	BootstrapFile      = "bootstrap.checkpoint"
+	MetadataDir        = "__cluster_metadata-0"
+	RemoteCacheDir     = "remote-log-index-cache"
+)
+
+// Samsa's own files there; Apache Kafka passes over them.
+const (
+	BallastFile  = ".samsa-ballast"
+	ScrubFile    = ".samsa-scrub"
+	RepairPrefix = ".samsa-repair-"
+)
+
+// Beside segments: snapshots of producers, and in MetadataDir snapshots of the metadata and the state of the election.
+const (
+	SnapshotSuffix   = ".snapshot"
+	CheckpointSuffix = ".checkpoint"
+	QuorumStateFile  = "quorum-state"
+)
+
+// The topics that brokers keep for themselves.
+const (
+	MetadataTopic     = "__cluster_metadata"
+	OffsetsTopic      = "__consumer_offsets"
+	TransactionsTopic = "__transaction_state"
+	ShareStateTopic   = "__share_group_state"
+)
