@@ -3,7 +3,9 @@ package storage
 import (
 	"errors"
 	"path/filepath"
+	"slices"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/epoch"
 )
@@ -33,7 +35,23 @@ func (l *Log) begin() error {
 	if err := l.active().Seal(); err != nil {
 		return l.failUnlessShort("sealing a segment", err)
 	}
+	if l.indexesOutgrown() {
+		return l.rollLocked(l.LogEndOffset())
+	}
 	return nil
+}
+
+// indexesOutgrown reports whether an index of the last segment, which is sealed, is larger than segment.index.bytes: the setting
+// was lowered, or has no room for one entry. Apache Kafka cuts the last segment's indexes to that size, and then does not start.
+func (l *Log) indexesOutgrown() bool {
+	s, limit := l.active(), int64(l.config.Load().SegmentIndexBytes)
+	if s.Size() <= limit { // an entry is smaller than any batch
+		return false
+	}
+	return slices.ContainsFunc([]string{layout.OffsetIndexSuffix, layout.TimeIndexSuffix}, func(suffix string) bool {
+		info, err := l.o.FS.Stat(l.path(layout.FileName(s.Base(), suffix)))
+		return err == nil && info.Size() > limit
+	})
 }
 
 // save makes a closed log durable; flushing is held. Nothing changes the log any more, so mu is needed for the

@@ -79,3 +79,6 @@ func (c *Config) maxSegmentMs() int64 {
 	}
 	return c.SegmentMs
 }
+
+// smallestIndex is room for one entry of either index. Kafka accepts a segment.index.bytes of 4, with which no segment can be made.
+const smallestIndex = 12

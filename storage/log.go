@@ -117,7 +117,7 @@ func (l *Log) path(name string) string { return filepath.Join(l.Dir(), name) }
 // segmentOptions is what segments of this log are made of.
 func (l *Log) segmentOptions(base record.Offset) segment.Options {
 	c := l.config.Load()
-	o := segment.Options{FS: l.o.FS, Handles: l.o.Handles, Dir: l.Dir(), Base: base, IndexBytes: c.SegmentIndexBytes,
+	o := segment.Options{FS: l.o.FS, Handles: l.o.Handles, Dir: l.Dir(), Base: base, IndexBytes: max(c.SegmentIndexBytes, smallestIndex),
 		IndexInterval: c.IndexIntervalBytes, NowMs: l.nowMs(), Rebuilt: l.rebuilt}
 	if c.Preallocate {
 		o.PreallocateBytes = int64(c.SegmentBytes)

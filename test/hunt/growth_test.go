@@ -14,7 +14,7 @@ import (
 // job is questions whose number or length depends on a size N.
 type job struct {
 	name string
-	// size is the smaller one of the long form; the short form takes a tenth.
+	// size is the smaller one of the long form; the short form takes a twenty-fifth.
 	size int
 	// first and last are asked once, each N times, with its number for <i>.
 	first, each, last string
@@ -42,10 +42,10 @@ func jobs() []job {
 		{name: "groups", size: 1000, each: askJoin + `{"api":"SyncGroup","version":2,"ask":{"Group":"g<i>","Generation":"$Generation","MemberID":"$MemberID"}}`,
 			last: `{"api":"ListGroups","version":4}
 				{"api":"DescribeGroups","version":5,"ask":{"Groups":{"repeat":"g%d","times":<N>}}}`},
-		{name: "members of a consumer group", size: 500,
+		{name: "members of a consumer group", size: 1000,
 			each: `{"api":"ConsumerGroupHeartbeat","version":1,"ask":{"Group":"g","MemberID":"m<i>","RebalanceTimeoutMillis":600000,"SubscribedTopicNames":["t0"],"Topics":[]}}
 				{"api":"ConsumerGroupHeartbeat","version":1,"ask":{"Group":"g","MemberID":"m<i>","MemberEpoch":"$MemberEpoch"}}`},
-		{name: "members of a streams group", size: 500,
+		{name: "members of a streams group", size: 1000,
 			each: `{"api":"StreamsGroupHeartbeat","version":0,"ask":{"Group":"g","MemberID":"m<i>","ProcessID":"p<i>","RebalanceTimeoutMillis":600000,"Topology":{"Subtopologies":[{"SubtopologyID":"0","SourceTopics":["t0"]}]}}}`},
 		{name: "claims in a subscription", size: 100_000,
 			first: `{"api":"ConsumerGroupHeartbeat","version":1,"ask":{"Group":"g","MemberID":"m","RebalanceTimeoutMillis":600000,"SubscribedTopicNames":["t0"],"Topics":[]}}
@@ -72,7 +72,7 @@ func jobs() []job {
 func TestTenTimesTheJob(t *testing.T) {
 	for _, j := range jobs() {
 		t.Run(j.name, func(t *testing.T) {
-			n := longtest.Pick(j.size/10, j.size)
+			n := longtest.Pick(j.size/25, j.size)
 			small, large := j.cost(t, n), j.cost(t, 10*n)
 			t.Logf("%d: %d KiB, %v; %d: %d KiB, %v", n, small.bytes>>10, small.time, 10*n, large.bytes>>10, large.time)
 			if large.bytes > 15*small.bytes {

@@ -92,7 +92,7 @@ func TestFound(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatal("nothing was ever found?", err)
 	}
-	h := hunter{start: inProcess, wait: patience}
+	h := hunter{start: inProcess, wait: patience, kafka: os.Getenv(huntKafka)}
 	for _, name := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".jsonl"), func(t *testing.T) {
 			text, err := os.ReadFile(name)

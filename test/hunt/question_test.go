@@ -50,7 +50,7 @@ func parseQuestion(line string) (question, error) {
 // keyOf is the key of an API by kmsg's name; -1: there is none.
 func keyOf(api string) int16 {
 	for key := range int16(kmsg.MaxKey + 1) {
-		if kmsg.RequestForKey(key) != nil && kmsg.NameForKey(key) == api {
+		if kmsg.NameForKey(key) == api && kmsg.RequestForKey(key) != nil {
 			return key
 		}
 	}

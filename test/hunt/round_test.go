@@ -95,7 +95,7 @@ func (h *hunter) play(t *testing.T, questions []question) (int, *fault) {
 }
 
 // bug is what a broker logs when it contains a panic, and what Go prints when nobody does.
-var bug = regexp.MustCompile(`(?i)\bbug\b|panic|fatal error`)
+var bug = regexp.MustCompile(`(?i)\bbug\b|panic|fatal error|directory failed`)
 
 // look is HUNT-1.
 func look(b *broker, used *usage) *fault {

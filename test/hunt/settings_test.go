@@ -1,8 +1,10 @@
 package hunt
 
 import (
+	"os"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -33,4 +35,22 @@ func (d drawer) setting() []question {
 		out = append(out, alter(config.OpDelete, nil))
 	}
 	return out
+}
+
+// A topic is made with each setting at each of its ends; those that are accepted take records.
+func TestEveryTopicSettingAtItsEnds(t *testing.T) {
+	var topics, batches []any
+	for key := range config.TopicKeys().All() {
+		for _, value := range []string{"-1", "0", "1", "4", "2147483647", "9223372036854775807"} {
+			name := key.Name + "-" + value
+			topics = append(topics, map[string]any{"Topic": name, "NumPartitions": 1, "ReplicationFactor": 1, "Configs": []any{map[string]any{"Name": key.Name, "Value": value}}})
+			batches = append(batches, map[string]any{"Topic": name, "Partitions": []any{map[string]any{"Records": map[string]any{"records": 2}}}})
+		}
+	}
+	create := question{API: "CreateTopics", Version: 7, Ask: map[string]any{"TimeoutMillis": 60_000, "Topics": topics}}
+	produce := question{API: "Produce", Version: 9, Ask: map[string]any{"Acks": -1, "Topics": batches}}
+	h := hunter{start: inProcess, wait: patience, kafka: os.Getenv(huntKafka)}
+	if _, f := h.play(t, []question{create, produce, produce}); f != nil {
+		t.Errorf("%s: %s", f.kind, f.text)
+	}
 }
