@@ -359,9 +359,11 @@ func edges() []edge {
 		{"internal/cli", "internal/spoken", "times, durations and sizes of flags"},
 		{"", "vfs", "files"},
 		{"", "internal/node", "the door to a node"},
-		{"internal/stored/gen", "record", "batches and offsets"},
 		{"samsatest", "vfs", "files"},
 		{"samsatest", "internal/node", "a node for a test"},
+		{"test/internal/rig", "samsatest", "tests: brokers"},
+		{"test/internal/rig", "record", "batches and offsets"},
+		{"test/internal/rig", "", "tests: a broker in a process of its own"},
 		{"cmd/samsa", "internal/cli", "main"},
 	}
 }
@@ -391,6 +393,7 @@ func modules() map[string]map[string]string {
 		"internal/share/coordinator": {"github.com/twmb/franz-go/pkg/": messages},
 		"internal/txn":               {"github.com/twmb/franz-go/pkg/": messages},
 		"internal/console":           {"github.com/prometheus/client_golang/prometheus": "metrics in Prometheus' text format"},
+		"test/internal/rig":          {"github.com/twmb/franz-go/pkg/": "tests: clients", "go.uber.org/goleak": "tests: no goroutine is left"},
 		"internal/longtest":          {"pgregory.net/rapid": "how many random histories a model test runs"},
 		"internal/testarchive":       {"github.com/klauspost/compress/zstd": "archives of test data"},
 		"internal/cli":               {"github.com/twmb/franz-go/pkg/": "the client and admin client", "github.com/spf13/": "the command line"},

@@ -8,24 +8,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/samsalog/samsa"
 )
 
 // served runs a broker on a directory while do is at work with its address.
 func served(t *testing.T, dir string, do func(s shell)) {
 	t.Helper()
-	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{dir}, Listen: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	do(shell{t, b.Addr()})
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	if err := b.Shutdown(ctx); err != nil {
-		t.Fatal(err)
-	}
+	withDirs(t, []string{dir}, do)
 }
 
 func adoptCLI(args ...string) result {

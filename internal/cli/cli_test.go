@@ -13,7 +13,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/samsatest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -21,22 +21,11 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // startBroker runs a broker until the test ends and returns its address. properties are names and values in turn.
 func startBroker(t *testing.T, properties ...string) string {
 	t.Helper()
-	props := map[string]string{"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "2"}
+	props := map[string]string{"offsets.topic.num.partitions": "2"}
 	for i := 0; i < len(properties); i += 2 {
 		props[properties[i]] = properties[i+1]
 	}
-	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{t.TempDir()}, Listen: "127.0.0.1:0", Properties: props})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		if err := b.Shutdown(ctx); err != nil {
-			t.Errorf("shutdown: %v", err)
-		}
-	})
-	return b.Addr()
+	return samsatest.Start(t, samsatest.Properties(props)).Addr()
 }
 
 // shell runs samsa commands against one broker.

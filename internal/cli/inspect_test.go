@@ -2,14 +2,12 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/samsatest"
 )
 
 // offline runs a command that needs no broker.
@@ -30,17 +28,8 @@ func with(t *testing.T, dir string, f func(s shell)) {
 
 func withDirs(t *testing.T, dirs []string, f func(s shell)) {
 	t.Helper()
-	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: dirs, Listen: "127.0.0.1:0"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-		defer cancel()
-		if err := b.Shutdown(ctx); err != nil {
-			t.Errorf("shutdown: %v", err)
-		}
-	}()
+	b := samsatest.Start(t, samsatest.OnDisk(dirs...))
+	defer b.Stop()
 	f(shell{t, b.Addr()})
 }
 

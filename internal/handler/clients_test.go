@@ -14,29 +14,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/handler"
+	"github.com/samsalog/samsa/samsatest"
 )
 
 // startBroker runs a broker in a directory of its own.
 func startBroker(t *testing.T) string {
 	t.Helper()
-	b, err := samsa.Start(t.Context(), samsa.Config{
-		Dirs: []string{t.TempDir()}, Listen: "127.0.0.1:0",
-		Properties: map[string]string{"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1", "group.initial.rebalance.delay.ms": "0"},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		if err := b.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
-	})
-	return b.Addr()
+	props := map[string]string{"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1"}
+	return samsatest.Start(t, samsatest.OnDisk(), samsatest.Properties(props)).Addr()
 }
 
 // V-03, V-05: the versions of the APIs fit together for clients of every Kafka release: each creates a topic,

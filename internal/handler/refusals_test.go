@@ -1,18 +1,16 @@
 package handler_test
 
 import (
-	"context"
 	"log/slog"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/samsatest"
 )
 
 // lines collects what a broker logs.
@@ -49,17 +47,7 @@ line:
 // once for a client that does not stop. What the client sent is escaped and clipped.
 func TestLogSaysWho(t *testing.T) {
 	log := &lines{}
-	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{t.TempDir()}, Listen: "127.0.0.1:0", Logger: slog.New(slog.NewTextHandler(log, nil))})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		defer cancel()
-		if err := b.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
-	}()
+	b := samsatest.Start(t, samsatest.Logger(slog.New(slog.NewTextHandler(log, nil))))
 	cl, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ClientID("the\nshop"), kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("orders"))
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ func wantSettings(t *testing.T, p *Plan, want map[string]string) {
 // FLG-3: a compacted topic that was never cleaned, and one that keeps young records for ever, look like any other.
 func TestNothingIsDeletedByAGuess(t *testing.T) {
 	mem := vfs.NewMem()
-	testarchive.Unpack(t, mem, "../../../testdata/kafka-2.8.2-zookeeper.tar.gz", "/")
+	testarchive.Unpack(t, mem, "../../../test/directories/testdata/kafka-2.8.2-zookeeper.tar.gz", "/")
 	o := options(mem, dir)
 	wantSettings(t, plan(t, o), map[string]string{"compacted": "retention.ms=-1", "grouped": "retention.ms=-1"})
 
