@@ -54,7 +54,9 @@ Written by ` + "`make bench`" + `; how it measures is said in ` + "`bench/`" + `
 round, each with a fresh directory on the same disk, under the same client processes. The client shares the processors with the
 broker: rates say what client and broker do together, CPU per record is the broker's alone. A figure is the median of the rounds
 [lowest–highest]; a ratio is the median of the ratios of the rounds. The minimum broker reads the frame, checks the checksum,
-makes one write and answers: no index, no state. Losing rows stay.
+makes one write and answers: no index, no state. Rows that Samsa loses are shown too.
+
+[results.jsonl](bench/results.jsonl) has every figure of every round. Groups that only heartbeat have a [page of their own](bench/heartbeats.md).
 
 `
 
