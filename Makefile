@@ -1,7 +1,7 @@
 # Everything needs Go only, but for interop and bench-peers, whose scripts say what else they install, and conformance and bench, which fetch Go
 # modules. bench uses what bench-peers has brought, and says what it leaves out.
 
-.PHONY: build test vet interop conformance hunt bench bench-peers bench-compare clean
+.PHONY: build test vet lint promises docs interop conformance hunt bench bench-peers bench-compare clean
 
 build: ## bin/samsa
 	CGO_ENABLED=0 go build -trimpath -o bin/samsa ./cmd/samsa
@@ -11,9 +11,20 @@ test: ## what `go test ./...` does
 
 vet: ## static checks, also for the other systems it must build for
 	test -z "$$(gofmt -l .)" || { gofmt -l .; exit 1; }
+	go mod tidy -diff
 	go vet ./...
 	GOOS=darwin go vet ./...
 	GOOS=windows go vet ./...
+	GOOS=linux GOARCH=386 go vet ./...
+
+lint: ## golangci-lint on what is new since the last release
+	scripts/released.sh lint
+
+promises: ## what the last release exported is still there; go test holds its flags and its directory
+	scripts/released.sh promises
+
+docs: build ## the commands of README and docs print what the pages say
+	scripts/docs.sh
 
 interop: ## other people's clients and tools against Samsa
 	scripts/interop.sh

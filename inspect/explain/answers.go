@@ -40,7 +40,7 @@ func (p *Partition) VisibilityAnswer() Answer {
 	l.add("  last stable     %d  read_committed consumers see what is below", stable)
 	l.add("  high watermark  %d  %s", hw, known)
 	l.add("  log end         %d", p.LogEnd)
-	l.add("  last record     %d  the last one that a consumer gets; offsets behind it are markers or were compacted", p.LastData)
+	l.add("  last record     %d  the last one that a consumer gets; offsets after it are markers or were compacted", p.LastData)
 	if holder != "" {
 		l.add("  held back by %s", holder)
 	} else {
@@ -62,7 +62,7 @@ func (p *Partition) CompactionAnswer(s Settings) Answer {
 		note = " (no entry in the cleaner's checkpoint: it has never been compacted)"
 	}
 	if p.Cleaned > p.LogEnd {
-		first, note = p.LogStart, " (the checkpoint lies behind the log's end, so the cleaner begins anew)"
+		first, note = p.LogStart, " (the checkpoint lies after the log's end, so the cleaner begins anew)"
 	}
 	limit, why := p.LogEnd, ""
 	for _, seg := range p.Segments {
@@ -155,7 +155,7 @@ func (p *Partition) OffsetAnswer(target int64) (Answer, error) {
 	case target < p.LogStart:
 		return Answer{}, fmt.Errorf("offset %d lies below the log start, %d: a consumer gets OFFSET_OUT_OF_RANGE", target, p.LogStart)
 	case target >= p.LogEnd || i < 0:
-		return Answer{}, fmt.Errorf("offset %d lies at or behind the log's end, %d", target, p.LogEnd)
+		return Answer{}, fmt.Errorf("offset %d lies at or after the log's end, %d", target, p.LogEnd)
 	}
 	s := p.Segments[i]
 	l.set(facts{"segment": s, "file": p.list.Path(s.Base, layout.LogSuffix)})

@@ -155,7 +155,7 @@ func (p *Partition) whyKept(s Settings, k Kept, stamp time.Time, source string) 
 	}
 	why := fmt.Sprintf("%s is %s; it goes after %s", source, when(stamp.UnixMilli()), when(stamp.Add(s.Retention).UnixMilli()))
 	if k.Future {
-		why += fmt.Sprintf(". That lies %s ahead: a producer's clock or unit is wrong, and the segment and all behind it stay until then", roughly(stamp.Unix()-s.Now.Unix()))
+		why += fmt.Sprintf(". That lies %s ahead: a producer's clock or unit is wrong, and the segment and all after it stay until then", roughly(stamp.Unix()-s.Now.Unix()))
 	}
 	return why
 }

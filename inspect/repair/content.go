@@ -88,9 +88,9 @@ func (p *planner) checkpoints() error {
 		}
 		_, broken := checkpoint.ReadOffsets(p.o.FS, path)
 		lines, changed := p.goodLines(string(b))
-		why := "offsets that lie behind the end of their log are lowered to it"
+		why := "offsets that lie after the end of their log are lowered to it"
 		if name == layout.RecoveryPointFile && p.raise(&lines) {
-			why = "what lies behind the holes has been checked: a broker that was not stopped in order would drop it at its next start"
+			why = "what lies after the holes has been checked: a broker that was not stopped in order would drop it at its next start"
 			changed = true
 		}
 		if broken == nil && !changed {

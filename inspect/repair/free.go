@@ -186,8 +186,8 @@ func (o *Options) keepers() (func(record.TopicPartition) bool, error) {
 		return nil, err
 	}
 	var k *known
-	if o.Metadata != nil {
-		m, err := o.Metadata()
+	if o.Known != nil {
+		m, err := o.Known()
 		if err != nil {
 			return nil, err
 		}

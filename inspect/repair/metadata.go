@@ -10,33 +10,24 @@ import (
 	"github.com/samsalog/samsa/storage/checkpoint"
 )
 
-// Metadata is what the metadata log says, as far as a repair asks.
-type Metadata = verify.Metadata
-
-// Topic is a topic that exists.
-type Topic = verify.Topic
-
-// Replica is where a replica of a partition lies.
-type Replica = verify.Replica
-
 // metadataTopicID is the id that every cluster's metadata log has.
 func metadataTopicID() record.UUID { return record.UUID{15: 1} }
 
 // known is Metadata by name and id, and whose directory this is: checkpoint.NoNodeID and zero when it does not tell.
 type known struct {
-	*Metadata
-	byName map[string]*Topic
-	byID   map[record.UUID]*Topic
+	*verify.Metadata
+	byName map[string]*verify.Topic
+	byID   map[record.UUID]*verify.Topic
 	node   int32
 	dir    record.UUID
 }
 
 // ask asks what the metadata log says.
 func (p *planner) ask() error {
-	if p.o.Metadata == nil {
+	if p.o.Known == nil {
 		return nil
 	}
-	m, err := p.o.Metadata()
+	m, err := p.o.Known()
 	if err != nil {
 		p.tell(verify.Unread(filepath.Join(p.o.Dir, layout.MetadataDir), fmt.Errorf("topics cannot be looked up: %w", err)))
 		return nil
@@ -51,8 +42,8 @@ func (p *planner) ask() error {
 	return nil
 }
 
-func index(m *Metadata) *known {
-	k := &known{Metadata: m, node: checkpoint.NoNodeID, byName: map[string]*Topic{}, byID: map[record.UUID]*Topic{}}
+func index(m *verify.Metadata) *known {
+	k := &known{Metadata: m, node: checkpoint.NoNodeID, byName: map[string]*verify.Topic{}, byID: map[record.UUID]*verify.Topic{}}
 	for i := range m.Topics {
 		k.byName[m.Topics[i].Name], k.byID[m.Topics[i].ID] = &m.Topics[i], &m.Topics[i]
 	}
@@ -62,7 +53,7 @@ func index(m *Metadata) *known {
 func (p *planner) tell(f verify.Finding) { p.plan.Findings = append(p.plan.Findings, f) }
 
 // belongs reports whether partition n of a topic has its replica in this directory.
-func (k *known) belongs(t *Topic, n int32) bool {
+func (k *known) belongs(t *verify.Topic, n int32) bool {
 	return t.Belongs(n, k.node, k.dir)
 }
 

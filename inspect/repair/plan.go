@@ -33,6 +33,8 @@ type Options struct {
 	Leftovers bool
 	// Metadata tells what the metadata log of the cluster says, whenever a plan is made; nil, or a nil result: it is not known.
 	Metadata func() (*Metadata, error)
+	// Known takes the place of Metadata for a caller that has it in the form of verify, which also tells of deleted topics.
+	Known func() (*verify.Metadata, error)
 	// Free, if set, makes room and does nothing else.
 	Free *Free
 	// Script, if set, makes the plan, and nothing else is done. Dir is then the log directory with the metadata log, and Others
@@ -45,6 +47,9 @@ type Options struct {
 func (o *Options) complete() {
 	if o.FS == nil {
 		o.FS = vfs.NewOS()
+	}
+	if o.Known == nil && o.Metadata != nil {
+		o.Known = asKnown(o.Metadata)
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -112,7 +117,7 @@ func MakePlan(ctx context.Context, o Options) (*Plan, error) {
 		return o.scriptPlan(ctx)
 	}
 	p := &planner{o: &o, plan: &Plan{}, ends: map[string]int64{}, mended: map[string]bool{}, cleared: map[string]bool{}}
-	v := verify.Options{FS: o.FS, Path: o.Dir, Notes: true, Metadata: o.Metadata, Others: o.Others}
+	v := verify.Options{FS: o.FS, Path: o.Dir, Notes: true, Metadata: o.Known, Others: o.Others}
 	v.Partition = p.partition
 	_, err := verify.Run(ctx, v, p.finding)
 	if err != nil {
@@ -215,7 +220,7 @@ func (p *planner) segment(s *verify.State, g *verify.SegmentState) {
 	}
 	if n := len(g.Damage); n == 1 && g.Damage[0].Tail {
 		d := g.Damage[0]
-		p.add("cut", path, d.Position, d.Length, "what lies behind the last whole batch is saved and cut off", func(j *journal) error { return j.cut(path, "tail", d.Position) })
+		p.add("cut", path, d.Position, d.Length, "what lies after the last whole batch is saved and cut off", func(j *journal) error { return j.cut(path, "tail", d.Position) })
 	} else if n > 0 {
 		var ranges []span
 		total := int64(0)
@@ -223,9 +228,9 @@ func (p *planner) segment(s *verify.State, g *verify.SegmentState) {
 			ranges = append(ranges, span{d.Position, d.Length})
 			total += d.Length
 		}
-		why := "a damaged range is saved and taken out; batches before and behind stay"
+		why := "a damaged range is saved and taken out; batches before and after stay"
 		if n > 1 {
-			why = fmt.Sprintf("%d damaged ranges are saved and taken out; batches before and behind stay", n)
+			why = fmt.Sprintf("%d damaged ranges are saved and taken out; batches before and after stay", n)
 		}
 		p.add("quarantine", path, ranges[0].Position, total, why, func(j *journal) error {
 			return j.splice(path, "damage", ranges)

@@ -52,7 +52,7 @@ func (p *planner) stray(s *verify.State) {
 
 // strayTopic is the topic that a stray belongs to; found: by the id in it. Without one the name counts, unless it may have been
 // cut short.
-func (p *planner) strayTopic(s *verify.State, n layout.Dir) (topic *Topic, found bool) {
+func (p *planner) strayTopic(s *verify.State, n layout.Dir) (topic *verify.Topic, found bool) {
 	id, err := checkpoint.ReadPartitionMetadata(p.o.FS, filepath.Join(s.List.Dir, layout.PartitionMetadataFile))
 	switch {
 	case err == nil && !id.IsZero():

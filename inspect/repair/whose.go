@@ -207,7 +207,7 @@ func (w *witnesses) metadataNode() {
 	}
 	nodes = slices.DeleteFunc(nodes, func(n int32) bool {
 		missing := false
-		here := w.here(func(t *Topic, partition int32) {
+		here := w.here(func(t *verify.Topic, partition int32) {
 			_, ok := t.At(partition, n)
 			missing = missing || !ok
 		})
@@ -226,7 +226,7 @@ func (k *known) has(node int32) bool {
 }
 
 // here visits the partitions in this directory that the metadata log knows, and counts them.
-func (w *witnesses) here(visit func(t *Topic, partition int32)) (n int) {
+func (w *witnesses) here(visit func(t *verify.Topic, partition int32)) (n int) {
 	for _, s := range w.states {
 		name, err := layout.ParseDir(filepath.Base(absolute(s.List.Dir)))
 		if err != nil || name.Kind != layout.Current || s.Facts.Raft {
@@ -253,7 +253,7 @@ func (w *witnesses) metadataDir(node int32) {
 		w.dir.add(id.String(), "in which the node votes")
 	}
 	votes := map[record.UUID]int{}
-	w.here(func(t *Topic, partition int32) {
+	w.here(func(t *verify.Topic, partition int32) {
 		if id, ok := t.At(partition, node); ok && !id.IsReserved() && w.held[id] == "" {
 			votes[id]++
 		}

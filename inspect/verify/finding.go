@@ -121,5 +121,5 @@ func (f Finding) offsets(first, last int64) Finding {
 
 // Unread is the finding that a file cannot be read.
 func Unread(path string, err error) Finding {
-	return about(Unreadable, Error, path, err.Error(), "What is behind it is not known")
+	return about(Unreadable, Error, path, err.Error(), "What is after it is not known")
 }

@@ -274,17 +274,17 @@ func (x *indexes) rest(w *walk, c *cursor, rule Rule, means string, bad *bool, a
 		return // the file became shorter
 	case !only && from+short != c.f.SizeInBytes || !only && short == 0:
 		*bad = true
-		w.out(at(IndexEntry, x.sev, c.path, from, c.f.SizeInBytes-from, "an entry of zeros, and more behind it", means))
+		w.out(at(IndexEntry, x.sev, c.path, from, c.f.SizeInBytes-from, "an entry of zeros, and more after it", means))
 	case short != 0:
 		*bad = true
 		w.out(at(rule, x.sev, c.path, c.f.SizeInBytes-short, short, fmt.Sprintf("%d bytes are no multiple of %d", c.f.SizeInBytes, c.size), means))
 	case from < c.f.SizeInBytes && !x.active && w.s.Sealed:
 		*bad = true
-		w.out(at(IndexPadding, x.sev, c.path, from, c.f.SizeInBytes-from, "zeros behind the last entry, in a segment that is no longer written to",
+		w.out(at(IndexPadding, x.sev, c.path, from, c.f.SizeInBytes-from, "zeros after the last entry, in a segment that is no longer written to",
 			means+". A power loss leaves such a file"))
 	case from < c.f.SizeInBytes && !x.active:
 		*bad = true
-		w.out(at(IndexPadding, x.sev, c.path, from, c.f.SizeInBytes-from, "zeros behind the last entry, although the broker was stopped in order", means))
+		w.out(at(IndexPadding, x.sev, c.path, from, c.f.SizeInBytes-from, "zeros after the last entry, although the broker was stopped in order", means))
 	}
 }
 

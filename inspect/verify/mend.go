@@ -44,7 +44,7 @@ func (w *walk) mend(r *logscan.Reader, h *record.Header) {
 			next, ok = w.limit, true
 		}
 		if right := w.next + int64(h.LastOffsetDelta) + 1; ok && next == right {
-			w.patch(r, h, BatchOrder, posBaseOffset, be64(first), be64(w.next), fmt.Sprintf("base offset %d, the batches before and behind leave %d", first, w.next))
+			w.patch(r, h, BatchOrder, posBaseOffset, be64(first), be64(w.next), fmt.Sprintf("base offset %d, the batches before and after leave %d", first, w.next))
 			h.BaseOffset = record.Offset(w.next)
 		}
 	}

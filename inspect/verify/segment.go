@@ -69,7 +69,7 @@ func (c *checker) gap(path string, position, first, last int64) {
 	c.gaps, c.exact = true, false
 	if len(c.pending) < maxPending {
 		c.pending = append(c.pending, at(OffsetGap, Error, path, position, 0, "no batch holds these offsets, and nothing tells of compaction",
-			"The records are missing here; a consumer goes on behind them").offsets(first, last))
+			"The records are missing here; a consumer goes on after them").offsets(first, last))
 	}
 }
 
@@ -300,7 +300,7 @@ func (w *walk) damage(d Damage, why string, rule Rule) {
 		return
 	}
 	w.s.Damage = append(w.s.Damage, d)
-	f := at(rule, Error, w.path, d.Position, d.Length, why, "The records from this offset on up to the next batch cannot be read; batches before and behind are whole")
+	f := at(rule, Error, w.path, d.Position, d.Length, why, "The records from this offset on up to the next batch cannot be read; batches before and after are whole")
 	if d.Tail {
 		f.Means = "Nothing that follows in the segment can be read"
 	}
@@ -328,10 +328,10 @@ func (c *checker) release(next int64) {
 func (w *walk) tail(d Damage, why string) {
 	switch {
 	case d.Zeros && preallocated(d.Position+d.Length):
-		w.out(at(LogTail, Note, w.path, d.Position, d.Length, "zeros behind the last batch, as preallocation leaves them", "A broker cuts them off at the next start"))
+		w.out(at(LogTail, Note, w.path, d.Position, d.Length, "zeros after the last batch, as preallocation leaves them", "A broker cuts them off at the next start"))
 		return
 	case d.Zeros:
-		why = "zeros behind the last batch"
+		why = "zeros after the last batch"
 	}
 	w.s.Damage = append(w.s.Damage, d)
 	sev := Warning

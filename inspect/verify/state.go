@@ -220,7 +220,7 @@ func (c *checker) metadataSnapshot(name string) {
 	defer r.Close()
 	bad := func(pos int64, what string) {
 		c.state.BadCheckpoints = append(c.state.BadCheckpoints, name)
-		c.out(at(MetaSnapshot, Error, path, pos, f.SizeInBytes-pos, what, "A node that starts from it does not know the cluster; an older snapshot with the log behind it may"))
+		c.out(at(MetaSnapshot, Error, path, pos, f.SizeInBytes-pos, what, "A node that starts from it does not know the cluster; an older snapshot with the log after it may"))
 	}
 	n, footer := 0, false
 	next := int64(0)

@@ -145,7 +145,7 @@ func (l *looker) changes(v *Verdict) {
 	change := func(format string, args ...any) { v.Changes = append(v.Changes, fmt.Sprintf(format, args...)) }
 	m := l.r.Metadata
 	if m.TornBytes > 0 {
-		change("metadata log: %d bytes behind the last whole batch are cut off", m.TornBytes)
+		change("metadata log: %d bytes after the last whole batch are cut off", m.TornBytes)
 	}
 	change("metadata log: leader epoch %d begins (a LEADER_CHANGE record and quorum-state), broker and controller register", max(0, m.LeaderEpoch)+1)
 	if m.Bootstrap {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/samsalog/samsa/inspect/repair"
 	"github.com/samsalog/samsa/inspect/verify"
 	"github.com/samsalog/samsa/internal/adopt"
 	"github.com/samsalog/samsa/internal/adopt/undelete"
@@ -58,7 +57,7 @@ func (k *knownCluster) topic(static *config.Static, name string) (c storage.Conf
 }
 
 // forRepair tells the repair of a directory what the metadata log says.
-func (k *knownCluster) forRepair() *repair.Metadata {
+func (k *knownCluster) forRepair() *verify.Metadata {
 	m := adopt.Known(k.image)
 	m.Voters = k.voters
 	for i := range m.Topics {

@@ -15,7 +15,7 @@ import (
 // positionHelp explains positions in --help.
 const positionHelp = `A position is one of
   earliest          the first record there is
-  latest, end       behind the last record there is now
+  latest, end       after the last record there is now
   42                an offset
   -10               ten records before the end
   @2026-01-31       the first record at or after a time

@@ -131,7 +131,7 @@ func (f *repairFlags) run(cmd *cobra.Command, dir string) error {
 	}
 	o.Others = samedir.Once(vfs.NewOS(), append(f.logDirs, f.metadata)...)
 	at := f.metadataDir(dir, o.Others)
-	o.Metadata = asking(cmd.Context(), at)
+	o.Known = asking(cmd.Context(), at)
 	if o.Free == nil {
 		tellRemains(cmd.Context(), append([]string{dir}, o.Others...), false, findingPrinter(cmd, f.asJSON))
 	}

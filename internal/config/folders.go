@@ -44,7 +44,7 @@ func oddFolder(dir string) string {
 	case strings.HasPrefix(dir, "file:"):
 		return "it is taken as a path, not as an address"
 	case slices.ContainsFunc(parts, func(p string) bool { return strings.TrimSpace(p) != p }):
-		return "a blank at the begin or end of a name is a part of it"
+		return "a blank at the start or end of a name is a part of it"
 	}
 	return ""
 }

@@ -22,7 +22,7 @@ var coordinatorRows = []row{
 	{"group.coordinator.background.threads", Int, "2", ReadOnly, atLeast(1), "Threads for assignments that are worked out in the background."},
 	{"group.coordinator.cached.buffer.max.bytes", Int, "1048588", ClusterWide, atLeast(524288), "Largest write buffer that the coordinator keeps for reuse."},
 	{"group.coordinator.rebalance.protocols", List, "classic,consumer,streams", ReadOnly, listOf("consumer", "classic", "share", "streams"), "Group protocols that are served."},
-	{"group.coordinator.threads", Int, "4", ReadOnly, atLeast(1), "Threads of the group coordinator. Here each of its partitions is served by whoever asks."},
+	{"group.coordinator.threads", Int, "4", ReadOnly, atLeast(1), "Threads of the group coordinator. Here each of its partitions is served by the request that asks."},
 	{"group.initial.rebalance.delay.ms", Int, "3000", ReadOnly, nil, "How long an empty classic group waits for more members before it begins."},
 	{"group.max.session.timeout.ms", Int, "1800000", ReadOnly, nil, "Longest session timeout that a member of a classic group may ask for."},
 	{"group.max.size", Int, "2147483647", ReadOnly, atLeast(1), "Most members of a classic group."},

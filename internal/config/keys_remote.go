@@ -5,7 +5,7 @@ var remoteRows = []row{
 	{"follower.fetch.last.tiered.offset.enable", Boolean, "false", ClusterWide, nil, "Lets a new follower begin at the last tiered offset instead of at the local log start."},
 	{"log.local.retention.bytes", Long, "-2", ClusterWide, atLeast(-2), "How much of a partition that was copied stays on local disk; -2 means as much as log.retention.bytes."},
 	{"log.local.retention.ms", Long, "-2", ClusterWide, atLeast(-2), "How long segments that were copied stay on local disk; -2 means as long as log.retention.ms."},
-	{"log.remote.copy.lag.bytes", Long, "-1", ClusterWide, atLeast(-1), "How many bytes must lie behind a closed segment before it is copied; -1 is no such wait."},
+	{"log.remote.copy.lag.bytes", Long, "-1", ClusterWide, atLeast(-1), "How many bytes must lie after a closed segment before it is copied; -1 is no such wait."},
 	{"log.remote.copy.lag.ms", Long, "0", ClusterWide, atLeast(-1), "How old a closed segment must be before it is copied; -1 waits for the bytes limit alone."},
 	{"remote.fetch.max.wait.ms", Int, "500", ClusterWide, atLeast(1), "How long a fetch waits for remote data before it is answered without."},
 	{"remote.list.offsets.request.timeout.ms", Long, "30000", ClusterWide, atLeast(1), "How long a ListOffsets waits for remote data."},

@@ -55,7 +55,7 @@ func TopicWarnings(l Layers, topic string, overrides map[string]string) []Warnin
 	}
 	if strings.HasPrefix(topic, "_") && c.CleanupCompact && c.CleanupDelete {
 		out = append(out, Warning{"cleanup.policy", fmt.Sprintf(
-			"%s: cleanup.policy has delete beside compact: whoever keeps state in this topic may lose what is older than retention.ms (%d)", topic, c.RetentionMs)})
+			"%s: cleanup.policy has delete beside compact: an application that keeps state in this topic may lose what is older than retention.ms (%d)", topic, c.RetentionMs)})
 	}
 	return out
 }

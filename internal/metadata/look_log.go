@@ -146,7 +146,7 @@ func (w *logWalk) judge() error {
 	if c == nil || w.behind == 0 || w.behindEpoch <= w.lastEpoch && w.behindMs-w.lastMs < tornFor.Milliseconds() {
 		return nil
 	}
-	return fmt.Errorf("%w: %s is damaged at byte %d (offset %d), and %d whole batches stand behind that place; a start would cut them off, so nothing was changed: bring the file back from a copy, or cut it there if what is behind may be lost",
+	return fmt.Errorf("%w: %s is damaged at byte %d (offset %d), and %d whole batches stand after that place; a start would cut them off, so nothing was changed: bring the file back from a copy, or cut it there if what is after may be lost",
 		ErrDamaged, c.File, c.Position, c.Offset, w.behind)
 }
 

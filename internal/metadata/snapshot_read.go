@@ -38,7 +38,7 @@ type snapshotReader struct {
 
 func (s *snapshotReader) batch(b record.Batch) error {
 	if s.footer {
-		return fmt.Errorf("%w: a batch behind the footer", ErrInvalidSnapshot)
+		return fmt.Errorf("%w: a batch after the footer", ErrInvalidSnapshot)
 	}
 	if !b.Attributes().IsControl() {
 		if !s.header {

@@ -28,7 +28,7 @@ npm_packages() {
 }
 
 command -v kcat >/dev/null && /usr/bin/python3 -c 'import kafka, snappy, lz4, zstandard' 2>/dev/null ||
-  debian kcat python3-kafka python3-snappy python3-lz4 python3-zstandard
+  debian curl zstd kcat python3-kafka python3-snappy python3-lz4 python3-zstandard
 command -v javac >/dev/null && command -v mvn >/dev/null || debian default-jdk-headless maven
 command -v node >/dev/null && command -v npm >/dev/null || debian nodejs npm
 if command -v kcat >/dev/null; then ok kcat; else bad "kcat is missing"; fi

@@ -157,5 +157,5 @@ func withoutEntry(path string) string {
 	case layout.CleanerOffsetsFile:
 		return "compaction goes over the whole log once more"
 	}
-	return "a log that was not closed in order is checked from its begin"
+	return "a log that was not closed in order is checked from its start"
 }

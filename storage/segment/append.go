@@ -25,7 +25,7 @@ func (s *Segment) AppendSole(b record.Sole, interval int) error {
 func (s *Segment) append(b []byte, interval int, header func([]byte) (record.Header, error)) error {
 	pos := s.size.Load()
 	if pos+int64(len(b)) > MaxSize {
-		return fmt.Errorf("%s: %d bytes do not fit behind %d", s.Path(), len(b), pos)
+		return fmt.Errorf("%s: %d bytes do not fit after %d", s.Path(), len(b), pos)
 	}
 	if err := s.write(b, pos); err != nil {
 		return err

@@ -73,7 +73,7 @@ func (s *Segment) find(target record.Offset, end int64) (Location, bool, error) 
 		return Location{}, false, err
 	}
 	if int64(pos) >= s.Size() && pos > 0 {
-		return Location{}, false, fmt.Errorf("%w: position %d of offset %d is behind the end, %d", errIndex, pos, off, s.Size())
+		return Location{}, false, fmt.Errorf("%w: position %d of offset %d is after the end, %d", errIndex, pos, off, s.Size())
 	}
 	return s.findFrom(int64(pos), off, target, end)
 }

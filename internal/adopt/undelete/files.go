@@ -118,7 +118,7 @@ func (p *planner) correct(d *directory, file string, entries offsets) (why strin
 			why = fmt.Sprintf("%s begins with its oldest segments again, %s earlier", t.as, count(lost, "record"))
 		case file == layout.RecoveryPointFile && x.behindHoles() > entries[tp]:
 			entries[tp] = x.behindHoles()
-			why = "offsets are missing between segments of " + t.as + ": recovery begins behind them, or it would drop what follows"
+			why = "offsets are missing between segments of " + t.as + ": recovery begins after them, or it would drop what follows"
 		}
 	}
 	return why
