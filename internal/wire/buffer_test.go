@@ -13,7 +13,7 @@ func TestQuietProducersShareABudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener()
 		s := NewServer(Options{Handler: handlerFunc(plain)})
-		go s.Serve(l, testListener)
+		go func() { _ = s.Serve(l, testListener) }()
 		large := kmsg.NewPtrProduceRequest()
 		topic, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
 		p.Records = make([]byte, 900<<10)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 )
 
@@ -17,7 +16,7 @@ func kafkaStarts(jars, dir string) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(home)
+	defer func() { _ = os.RemoveAll(home) }()
 	data := filepath.Join(home, "data")
 	if err := os.CopyFS(data, os.DirFS(dir)); err != nil {
 		return err
@@ -52,13 +51,7 @@ transaction.state.log.min.isr=1
 	if err != nil {
 		err = fmt.Errorf("Apache Kafka does not serve the directory: %w\n%s", err, log.tail())
 	}
-	_ = cmd.Process.Signal(syscall.SIGTERM)
-	select {
-	case <-ended:
-	case <-time.After(patience):
-		_ = cmd.Process.Kill()
-		<-ended
-	}
+	_, _ = cmd.Process.Kill(), <-ended // its directory is a copy
 	return err
 }
 

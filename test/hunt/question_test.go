@@ -195,7 +195,8 @@ func number(x any) int64 {
 
 func (w *writer) list(v reflect.Value, x any) {
 	v.SetZero()
-	times, each := 0, func(int) any { return nil }
+	var times int
+	var each func(int) any
 	switch x := x.(type) {
 	case []any:
 		times, each = len(x), func(i int) any { return x[i] }

@@ -60,7 +60,7 @@ func (h *hunter) play(t *testing.T, questions []question) (int, *fault) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 	b, err := h.start(dir)
 	if err != nil {
 		t.Fatal(err)
