@@ -79,7 +79,21 @@ func fsyncRows() []row.Row {
 			})
 		}
 	}
-	return all
+	return append(all, row.Row{Name: "fsync/pipelined 16KiB batches", Peers: both(), Standing: true, Run: runPipelined})
+}
+
+// runPipelined has one producer keep five small batches under way, each of which waits for the disk.
+func runPipelined(ctx context.Context, t row.Turn) ([]figure.Value, error) {
+	j := producing{1, 16 << 10, "idempotent", "none"}.job(t)
+	j.Topic, j.Records = t.Topic(), j.Records/4
+	if err := t.Running.CreateTopic(ctx, j.Topic, 1, map[string]string{"flush.messages": "1"}); err != nil {
+		return nil, err
+	}
+	values, _, err := t.Under(ctx, t.Running, j)
+	if err != nil {
+		return nil, err
+	}
+	return row.Without(values, row.ReadBytes), t.Running.DeleteTopic(ctx, j.Topic)
 }
 
 func fsyncMarks(name string, clients int) []figure.Mark {

@@ -21,6 +21,7 @@ func unpacked(t *testing.T, archive string) string {
 
 // TestAdoptFromLogs: the plan, what goes before it, and that it is carried out.
 func TestAdoptFromLogs(t *testing.T) {
+	t.Parallel()
 	dir := unpacked(t, "../adopt/fromlogs/testdata/zookeeper.tar.zst")
 	configs := filepath.Join(t.TempDir(), "configs")
 	if err := os.WriteFile(configs, []byte("# settings\nfirst retention.ms=77 segment.bytes=1048576\n\nempty cleanup.policy=compact # as it was\n"), 0o644); err != nil {
@@ -42,6 +43,7 @@ func TestAdoptFromLogs(t *testing.T) {
 
 // TestAdoptSolo: the plan, and that it is carried out.
 func TestAdoptSolo(t *testing.T) {
+	t.Parallel()
 	dir := unpacked(t, "../adopt/solo/testdata/voter.tar.zst")
 	wants(t, adoptCLI("adopt", dir, "--solo"), exitOK, "node 2 will be all of it", "two-1", "it begins empty", "removed: away", "min.insync.replicas becomes 1: two", "Nothing was changed")
 	wants(t, adoptCLI("adopt", dir, "--solo", "--json"), exitOK, `"whole"`)

@@ -35,6 +35,7 @@ func wants(t *testing.T, r result, status int, texts ...string) {
 }
 
 func TestAdopt(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	dir, file := filepath.Join(root, "data"), filepath.Join(root, "before")
 	served(t, dir, func(s shell) {

@@ -36,6 +36,7 @@ func TestPerfStatsBoundsItsMemory(t *testing.T) {
 }
 
 func TestPayloads(t *testing.T) {
+	t.Parallel()
 	letters := regexp.MustCompile(`^[A-Z]{100}$`)
 	source, err := (&payloadOptions{size: 100, seed: 1}).source()
 	if err != nil {

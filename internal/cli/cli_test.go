@@ -120,6 +120,7 @@ func TestTopics(t *testing.T) {
 }
 
 func TestProduceAndConsume(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "t")
 	s.ok("a:1\nb:NULL\nc:\n", "produce", "t", "-k", ":", "--null", "NULL", "-H", "x=y", "-z", "zstd")
@@ -174,6 +175,7 @@ func TestProduceLargeRecord(t *testing.T) {
 
 // TestGroupCommitsWhatWasPrinted is CLI-4: a count that ends in the middle of a fetch leaves the rest.
 func TestGroupCommitsWhatWasPrinted(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "t")
 	s.ok("1\n2\n3\n4\n5\n", "produce", "t")

@@ -12,6 +12,7 @@ import (
 
 // TestIdleCountsFromWhenTheGroupHasItsPartitions: a group that begins later than --idle lasts is read all the same.
 func TestIdleCountsFromWhenTheGroupHasItsPartitions(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t, "group.initial.rebalance.delay.ms", "1000")}
 	s.ok("1\n2\n", "produce", "t")
 	s.equal(s.ok("", "consume", "t", "--group", "g", "--idle", "900ms"), "1\n2\n")
@@ -69,6 +70,7 @@ func (w watched) until(t *testing.T, want string) {
 
 // TestConsumeSaysThatItsBrokerIsGone, and that it is back, and goes on; with --idle its absence is no end of the topic.
 func TestConsumeSaysThatItsBrokerIsGone(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	start := func(addr string) *samsa.Broker {
 		b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{dir}, Listen: addr, Properties: map[string]string{"group.initial.rebalance.delay.ms": "0"}})

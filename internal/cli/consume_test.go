@@ -14,6 +14,7 @@ import (
 // TestConsumeToAnEndThatHoldsNothing: compaction has emptied the last batches of a partition, wholly or but for their first
 // record, so that no record stands before the end. --to end ends all the same, and so does one in between.
 func TestConsumeToAnEndThatHoldsNothing(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	start := func() *samsa.Broker {
 		b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{dir}, Listen: "127.0.0.1:0"})

@@ -29,6 +29,7 @@ func spelledOnce(t *testing.T, v any) {
 }
 
 func TestExplainPrintsOneDocument(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	with(t, dir, func(s shell) {
 		s.ok("", "topics", "create", "pay", "--partitions", "11")

@@ -14,6 +14,7 @@ import (
 
 // TestProduceReadsFilesAsPeopleSaveThem: each text becomes the records that the person sees in it.
 func TestProduceReadsFilesAsPeopleSaveThem(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	var wide []byte
 	for _, c := range utf16.Encode([]rune("\ufeffä:1\r\n\r\nb:2\r\n")) {
@@ -84,6 +85,7 @@ func sameBytes(a, b []byte) bool { return bytes.Equal(a, b) && (a == nil) == (b 
 
 // TestProduceNamesTheLine: the error says where it was, what is wrong, and how many records were written before.
 func TestProduceNamesTheLine(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	const good = "{\"value\":\"a\"}\n\n{\"value\":\"b\"}\n"
 	for bad, want := range map[string]string{

@@ -44,6 +44,7 @@ func contains(t *testing.T, text string, want ...string) {
 
 // The settings of a topic come from the metadata log beside its logs, those of the broker from its properties, and flags win.
 func TestExplainKnowsTheSettings(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	with(t, dir, func(s shell) {
 		s.ok("", "topics", "create", "kept", "--partitions", "3", "--config", "retention.bytes=5000", "--config", "segment.bytes=1048576")
@@ -72,6 +73,7 @@ func TestExplainKnowsTheSettings(t *testing.T) {
 // A partition that lost its topic id, and that Apache Kafka has set aside for that, comes back with all records; undo puts it aside
 // again.
 func TestRepairBringsStrayBack(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	with(t, dir, func(s shell) {
 		s.ok("", "topics", "create", "t")
@@ -127,6 +129,7 @@ func TestRepairCommandRefuses(t *testing.T) {
 // A node's directories that have lost their meta.properties, one after the other and both, get them back: from each other, from
 // the metadata log, and from a person who knows the cluster id. The broker then serves all that it did.
 func TestRepairOfMetaProperties(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	a, b := filepath.Join(root, "a"), filepath.Join(root, "b")
 	both := a + "," + b

@@ -27,6 +27,7 @@ func withPartitions(t *testing.T, dir string) string {
 
 // What would cost records at the next start is an error of verify. What can be set right without a choice, repair does.
 func TestPartitionsAgainstTheMetadataLog(t *testing.T) {
+	t.Parallel()
 	base := t.TempDir()
 	id := withPartitions(t, base)
 	const foreign = "version: 0\ntopic_id: BBBBBBBBBBBBBBBBBBBBBQ\n"

@@ -7,6 +7,7 @@ import (
 
 // Every offline command leads to the way back from a deletion, and that shows its plan first.
 func TestDeletedByMistake(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	withPartitions(t, dir)
 	with(t, dir, func(s shell) { s.ok("", "topics", "delete", "m") })

@@ -76,6 +76,7 @@ func TestKafkasWords(t *testing.T) {
 
 // TestTabOffersWhatIsThere, and files only where a file is meant.
 func TestTabOffersWhatIsThere(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "orders")
 	s.ok("1\n", "produce", "orders")

@@ -26,6 +26,7 @@ func (s *stuck) Write(b []byte) (int, error) {
 
 // A command that holds nothing ends at the first signal, whatever it is doing, with the status that shells expect.
 func TestSignalEndsWhatHoldsNothing(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		signal syscall.Signal
 		status int

@@ -192,8 +192,9 @@ func (c *conn) one(frame []byte, now time.Time) bool {
 		c.drain(0)
 		handle = c.outgrown
 	case overlap:
+		err := c.flush() // what is held back does not wait for a slow request
 		c.overlap(len(frame))
-		return true
+		return err == nil
 	}
 	ok := c.answer(&c.request, len(frame), handle)
 	c.request.Body = nil
