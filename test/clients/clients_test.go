@@ -42,7 +42,7 @@ func difficultRecords(partitions int32) []*kgo.Record {
 	}
 	for i, key := range contents {
 		for j, value := range contents {
-			add(kgo.Record{Key: key, Value: value}, int64(base+i*100-j))
+			add(kgo.Record{Key: key, Value: value}, base+int64(i*100-j))
 		}
 	}
 	add(kgo.Record{Value: []byte("h"), Headers: []kgo.RecordHeader{{Key: "a", Value: []byte("1")}, {Key: "a", Value: nil}, {Key: "", Value: []byte{}}, {Key: "é", Value: []byte{0, 255}}}}, base)
