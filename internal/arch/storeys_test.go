@@ -1,6 +1,7 @@
 package arch
 
 import (
+	"go/ast"
 	"slices"
 	"strings"
 	"testing"
@@ -97,5 +98,17 @@ func TestNoC(t *testing.T) {
 		if slices.Contains(f.imports(), "C") {
 			t.Errorf("%s uses cgo", f.name)
 		}
+	}
+}
+
+// A template calls methods by name, so the linker keeps every method of every type: megabytes of binary and of resident memory.
+func TestNoTemplates(t *testing.T) {
+	for _, f := range source(t) {
+		ast.Inspect(f.syntax, func(n ast.Node) bool {
+			if x, ok := n.(*ast.SelectorExpr); ok && !f.test && strings.HasSuffix(x.Sel.Name, "Template") {
+				t.Errorf("%s uses %s", f.positions.Position(x.Pos()), x.Sel.Name)
+			}
+			return true
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -23,6 +24,9 @@ const (
 // person asks to stop, with a Stopped as its cause: commands then finish what they hold and return; what holds nothing is left alone
 // where it is, since the process ends.
 func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	if slices.Equal(args, []string{"--version"}) {
+		args = []string{"version"} // a template for cobra's flag would keep the linker from dropping unused methods
+	}
 	root := newRootCommand()
 	root.SetArgs(args)
 	root.SetIn(stdin)
@@ -84,9 +88,7 @@ environment variable SAMSA_BOOTSTRAP.`,
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
-	build := readBuildVersion().String()
-	root.Version = build
-	root.SetVersionTemplate(build)
+	root.Version = strings.TrimSpace(strings.TrimPrefix(readBuildVersion().String(), "samsa"))
 	root.AddGroup(
 		&cobra.Group{ID: "broker", Title: "The broker:"},
 		&cobra.Group{ID: "online", Title: "Talking to a broker:"},

@@ -39,7 +39,7 @@ func (h *Handler) produce(ctx context.Context, r *wire.Request) wire.Reply {
 	batches := p.admit(resp, one[:0])
 	slow := false
 	for i := range batches {
-		if b := &batches[i]; b.err == nil && b.Header.Codec() != record.None && len(b.Batch) >= slowToUnpack {
+		if b := &batches[i]; b.err == nil && slowToUnpack(&b.Header) {
 			if slow = true; r.Overlaps() {
 				b.part.Check(&b.Incoming)
 			}
@@ -61,8 +61,18 @@ func (h *Handler) produce(ctx context.Context, r *wire.Request) wire.Reply {
 	return wire.Reply{Body: &resp.ProduceResponse, Slow: slow}
 }
 
-// slowToUnpack is the size from which unpacking a batch takes longer than handing it to another goroutine.
-const slowToUnpack = 8 << 10
+// slowToUnpack reports whether unpacking a batch takes longer than handing it to another goroutine. Batches of 16 KiB in lz4
+// lost a fifth of their rate by that, those of 10 KiB in zstd gained more than a quarter.
+func slowToUnpack(h *record.Header) bool {
+	switch h.Codec() {
+	case record.None:
+		return false
+	case record.Gzip, record.Zstd:
+		return h.SizeInBytes >= 8<<10
+	default:
+		return h.SizeInBytes >= 128<<10
+	}
+}
 
 // produced is one batch of a request, and what has become of it so far.
 type produced struct {
