@@ -9,6 +9,7 @@ import (
 	"net"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -27,28 +28,39 @@ type encodedRequest struct {
 func newEncodedRequest(topic string, partition int32, valueBytes int) *encodedRequest {
 	r := kmsg.Record{Value: make([]byte, valueBytes)}
 	r.Length = int32(len(r.AppendTo(nil)) - 1) // behind the length, which takes one byte while it is 0
-	records := r.AppendTo(nil)
-	b := kmsg.RecordBatch{Magic: 2, PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, NumRecords: 1, Records: records,
-		FirstTimestamp: 1_700_000_000_000, MaxTimestamp: 1_700_000_000_000}
-	const beforeLength = 12
-	b.Length = int32(len(b.AppendTo(nil)) - beforeLength)
-	q := kmsg.NewPtrProduceRequest()
-	q.Version, q.Acks, q.TimeoutMillis = encodedVersion, -1, 10_000
-	t, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	p.Partition, p.Records = partition, b.AppendTo(nil)
-	t.Topic, t.Partitions = topic, append(t.Partitions, p)
-	q.Topics = append(q.Topics, t)
-	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("encoded")).AppendRequest(nil, q, 0)
+	batch := encodeBatch(r.AppendTo(nil), 1, kgo.CodecNone)
+	frame := encodeProduce(topic, partition, batch)
 	// Behind the records come the empty tags of partition, topic and request; behind the value its number of headers.
 	const tags, headers = 3, 1
 	end := len(frame) - tags
-	return &encodedRequest{frame: frame, batch: frame[end-len(p.Records) : end], value: frame[end-headers-valueBytes : end-headers],
+	return &encodedRequest{frame: frame, batch: frame[end-len(batch) : end], value: frame[end-headers-valueBytes : end-headers],
 		table: crc32.MakeTable(crc32.Castagnoli)}
+}
+
+// Where the checksum of a batch stands, and where what it covers begins.
+const crcAt, crcFrom = 17, 21
+
+func encodeBatch(records []byte, count int, codec kgo.CompressionCodecType) []byte {
+	b := kmsg.RecordBatch{Magic: 2, PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, NumRecords: int32(count), Records: records,
+		LastOffsetDelta: int32(count - 1), Attributes: int16(codec), FirstTimestamp: 1_700_000_000_000, MaxTimestamp: 1_700_000_000_000}
+	const beforeLength = 12
+	b.Length = int32(len(b.AppendTo(nil)) - beforeLength)
+	b.CRC = int32(crc32.Checksum(b.AppendTo(nil)[crcFrom:], crc32.MakeTable(crc32.Castagnoli)))
+	return b.AppendTo(nil)
+}
+
+func encodeProduce(topic string, partition int32, batch []byte) []byte {
+	q := kmsg.NewPtrProduceRequest()
+	q.Version, q.Acks, q.TimeoutMillis = encodedVersion, -1, 10_000
+	t, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
+	p.Partition, p.Records = partition, batch
+	t.Topic, t.Partitions = topic, append(t.Partitions, p)
+	q.Topics = append(q.Topics, t)
+	return kmsg.NewRequestFormatter(kmsg.FormatterClientID("encoded")).AppendRequest(nil, q, 0)
 }
 
 // with returns the frame with another value of the same size.
 func (e *encodedRequest) with(value []byte) []byte {
-	const crcAt, crcFrom = 17, 21
 	copy(e.value, value)
 	binary.BigEndian.PutUint32(e.batch[crcAt:], crc32.Checksum(e.batch[crcFrom:], e.table))
 	return e.frame
@@ -56,12 +68,7 @@ func (e *encodedRequest) with(value []byte) []byte {
 
 // encoded is single with clients that do as little as a client can: what is measured is the broker and the network.
 func (j Job) encoded(ctx context.Context) (Result, error) {
-	warm, err := j.producer(0)
-	if err != nil {
-		return Result{}, err
-	}
-	defer warm.Close()
-	if _, err := j.warm(ctx, warm); err != nil {
+	if err := j.warmUp(ctx); err != nil {
 		return Result{}, err
 	}
 	var all connections
@@ -84,7 +91,7 @@ func (j Job) encoded(ctx context.Context) (Result, error) {
 }
 
 // readAcknowledgement reads the answer to an encoded request into room.
-func readAcknowledgement(c net.Conn, room []byte) error {
+func readAcknowledgement(c io.Reader, room []byte) error {
 	n, err := io.ReadAtLeast(c, room, 4)
 	if err != nil {
 		return err
@@ -108,4 +115,15 @@ func readAcknowledgement(c net.Conn, room []byte) error {
 		return fmt.Errorf("an answer about %d topics", len(r.Topics))
 	}
 	return kerr.ErrorForCode(r.Topics[0].Partitions[0].ErrorCode)
+}
+
+// warmUp has an ordinary client see that the topic takes records.
+func (j Job) warmUp(ctx context.Context) error {
+	cl, err := j.producer(0)
+	if err != nil {
+		return err
+	}
+	defer cl.Close()
+	_, err = j.warm(ctx, cl)
+	return err
 }

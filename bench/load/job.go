@@ -21,15 +21,16 @@ type Kind string
 
 // The kinds of jobs.
 const (
-	Produce Kind = "produce" // so many records as fast as they are taken
-	Consume Kind = "consume" // so many records from the beginning, by each client
-	Drain   Kind = "drain"   // as Consume with one client, of one partition, without decoding
-	Latency Kind = "latency" // at a rate, from due to consumed
-	Tail    Kind = "tail"    // as Latency, in a topic that holds something already
-	Single  Kind = "single"  // one record at a time by each client, acknowledged before the next
-	Encoded Kind = "encoded" // as Single, with clients that send a request encoded once
-	Raw     Kind = "raw"     // one KiB at a time over a bare connection
-	Dirty   Kind = "dirty"   // writes a file beside the broker until it is stopped
+	Produce   Kind = "produce"   // so many records as fast as they are taken
+	Consume   Kind = "consume"   // so many records from the beginning, by each client
+	Drain     Kind = "drain"     // as Consume with one client, of one partition, without decoding
+	Latency   Kind = "latency"   // at a rate, from due to consumed
+	Tail      Kind = "tail"      // as Latency, in a topic that holds something already
+	Single    Kind = "single"    // one record at a time by each client, acknowledged before the next
+	Encoded   Kind = "encoded"   // as Single, with clients that send a request encoded once
+	Pipelined Kind = "pipelined" // as Produce, with one batch encoded once and five requests under way
+	Raw       Kind = "raw"       // one KiB at a time over a bare connection
+	Dirty     Kind = "dirty"     // writes a file beside the broker until it is stopped
 )
 
 // Job is the work of one client process.
@@ -169,6 +170,8 @@ func (j Job) run(ctx context.Context) (Result, error) {
 		return j.single(ctx)
 	case Encoded:
 		return j.encoded(ctx)
+	case Pipelined:
+		return j.pipelined(ctx)
 	default:
 		return Result{}, fmt.Errorf("job %q", j.Kind)
 	}

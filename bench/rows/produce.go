@@ -11,6 +11,9 @@ import (
 	"github.com/samsalog/samsa/bench/row"
 )
 
+// encodedMode is acks=all from a client that costs next to nothing.
+const encodedMode = "encoded once"
+
 // how a producer produces.
 type producing struct {
 	partitions int
@@ -44,12 +47,19 @@ func (p producing) job(t row.Turn) load.Job {
 	if p.mode == "acks=1" {
 		acks = "1"
 	}
-	return load.Job{Kind: load.Produce, Partitions: p.partitions, Records: p.records(t.Bench), RecordBytes: recordBytes, BatchBytes: p.batch,
+	kind := load.Produce
+	if p.mode == encodedMode {
+		kind = load.Pipelined
+	}
+	return load.Job{Kind: kind, Partitions: p.partitions, Records: p.records(t.Bench), RecordBytes: recordBytes, BatchBytes: p.batch,
 		Acks: acks, Idempotent: p.mode == "idempotent", Codec: p.codec, Text: p.codec != "none"}
 }
 
 // ordinary are the ways that always run; the others of the product only when everything is asked for.
 func ordinary(p producing) bool {
+	if p.mode == encodedMode {
+		return true
+	}
 	if p.codec != "none" {
 		return p == producing{1, 64 << 10, "idempotent", p.codec}
 	}
@@ -71,6 +81,9 @@ func produceRows() []row.Row {
 				}
 			}
 		}
+	}
+	for _, p := range []producing{{1, 16 << 10, encodedMode, "none"}, {1, 64 << 10, encodedMode, "lz4"}, {1, 1 << 20, encodedMode, "lz4"}, {1, 64 << 10, encodedMode, "zstd"}} {
+		all = append(all, produceRow(p))
 	}
 	return all
 }
