@@ -18,7 +18,7 @@ func TestPipelinedBatchesKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	b := samsatest.Start(t, samsatest.Topic("t", 1, "flush.messages=1"), samsatest.Properties(map[string]string{"samsa.http.listen": "127.0.0.1:0"}))
 	cl := rig.ClientOf(t, b, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(8),
-		kgo.ProducerBatchCompression(kgo.Lz4Compression()), kgo.ProducerBatchMaxBytes(40<<10))
+		kgo.ProducerBatchCompression(kgo.ZstdCompression()), kgo.ProducerBatchMaxBytes(40<<10))
 	random, records := rand.NewChaCha8([32]byte{}), make([]*kgo.Record, 5000)
 	for i := range records {
 		records[i] = &kgo.Record{Topic: "t", Key: fmt.Append(nil, i), Value: make([]byte, 1000)}
