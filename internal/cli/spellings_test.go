@@ -25,7 +25,7 @@ func TestSpellingsOfOneDirectory(t *testing.T) {
 			t.Chdir(root)
 			dir := filepath.Join(root, "data")
 			if err := os.Symlink(root, "above"); err != nil {
-				t.Skip(err)
+				t.Skip("no symbolic links here: ", err)
 			}
 			must(os.Symlink("data", "link"))
 			if other == "link" {

@@ -27,10 +27,8 @@ func (s *shard[M]) load() error {
 	l := loading[M]{shard: s, log: log}
 	at := log.LogStartOffset()
 	for at < log.LogEndOffset() {
-		select {
-		case <-s.stop:
+		if s.stopped() {
 			return errStopped
-		default:
 		}
 		next, err := l.read(at)
 		if vfs.IsExhausted(err) { // descriptors come back, and nobody would read the partition again

@@ -156,9 +156,7 @@ func (s *shard[M]) stopped() bool {
 
 // fail leaves the shard in place, so that requests are refused with NOT_COORDINATOR until the next election.
 func (s *shard[M]) fail(err error) {
-	select {
-	case <-s.stop:
-	default:
+	if !s.stopped() {
 		s.o.Logger.Error("a coordinator partition cannot be read, its groups are not served", "topic", s.o.Topic, "partition", s.partition, "err", err)
 	}
 	s.mu.Lock()

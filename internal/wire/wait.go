@@ -17,10 +17,8 @@ const watchAfter = 50 * time.Millisecond
 //
 // A client that shuts down only its sending side counts as gone: it gets its answer at once instead of later.
 func (r *Request) Wait(ctx context.Context, done <-chan struct{}, timeout time.Duration) (completed bool) {
-	select {
-	case <-done:
+	if isClosed(done) {
 		return true
-	default:
 	}
 	if timeout <= 0 || ctx.Err() != nil {
 		return false
