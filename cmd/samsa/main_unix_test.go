@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -86,6 +87,10 @@ func (p *process) stopsInOrder() {
 // TestSignals: serve takes signals as Apache Kafka does.
 func TestSignals(t *testing.T) {
 	t.Run("SIGHUP", func(t *testing.T) {
+		// Under nohup the broker would inherit that it is ignored; a signal that is caught here is not.
+		caught := make(chan os.Signal, 1)
+		signal.Notify(caught, syscall.SIGHUP)
+		defer signal.Stop(caught)
 		p := serve(t)
 		p.signal(syscall.SIGHUP)
 		p.stopsInOrder()
