@@ -138,6 +138,8 @@ func (in *inbound) makeRoom(need int) {
 	case have == 0:
 		in.r, in.w = 0, 0
 		in.rest()
+	case in.crowded():
+		in.swap(len(in.buf.b) + 1)
 	case need <= len(in.buf.b)-in.r && in.w < len(in.buf.b):
 	case need <= len(in.buf.b):
 		copy(in.buf.b, in.buf.b[in.r:in.w])
@@ -148,6 +150,12 @@ func (in *inbound) makeRoom(need int) {
 		copy(in.buf.b, in.buf.b[in.r:in.w])
 		in.r, in.w = 0, have
 	}
+}
+
+// crowded reports whether more than one request filled a small buffer. In the next larger one, several share a read, and their
+// replies a write.
+func (in *inbound) crowded() bool {
+	return in.r > 0 && in.w == len(in.buf.b) && in.w <= firstBufferBytes && in.c.s.pools.lent.Load() < keptBytes
 }
 
 // swap continues in another pooled buffer of at least n bytes.

@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -80,4 +81,26 @@ func TestAPipeliningProducerSharesItsWaits(t *testing.T) {
 			t.Error("the connection outlives the request that ends it")
 		}
 	})
+}
+
+// Requests just below the size of a buffer must not be read, and answered, one by one.
+func TestPipelinedSmallBatchesShareWrites(t *testing.T) {
+	for _, size := range []int{900, 15 << 10} {
+		synctest.Test(t, func(t *testing.T) {
+			c := onPipes(t, Options{Handler: handlerFunc(plain)})()
+			const requests = 48
+			pipeline(c, requests, func() int { return size })
+			writes, b := 0, make([]byte, 16<<10)
+			for answered := 0; answered < requests; writes++ {
+				n, err := c.Read(b) // one Write of the pipe is one Read
+				if err != nil {
+					t.Fatal(err)
+				}
+				answered += n / (sizeBytes + int(binary.BigEndian.Uint32(b)))
+			}
+			if writes > requests/3 {
+				t.Errorf("%d requests of %d bytes were answered in %d writes", requests, size, writes)
+			}
+		})
+	}
 }
