@@ -98,7 +98,11 @@ func (d dumping) run(ctx context.Context, t row.Turn) ([]figure.Value, error) {
 		return nil, err
 	}
 	var values []figure.Value
-	for _, how := range d.ways[t.Peer] {
+	ways := d.ways[t.Peer]
+	if t.Peer.IsSamsa() {
+		ways = d.ways[peer.Samsa]
+	}
+	for _, how := range ways {
 		if err := pagecache.Fill(file); err != nil {
 			return nil, err
 		}

@@ -137,6 +137,9 @@ func (r *Runner) row(ctx context.Context, one row.Row) error {
 	}
 	rounds, first := r.rounds(one)
 	for round := range rounds {
+		if r.options.Compare && round > 0 {
+			slices.Reverse(peers) // the second inherits what the first left the system to do
+		}
 		for _, n := range peers {
 			if out[n] || ctx.Err() != nil {
 				continue
@@ -164,7 +167,8 @@ func (r *Runner) row(ctx context.Context, one row.Row) error {
 // rounds returns how many there are and the first that counts.
 func (r *Runner) rounds(one row.Row) (rounds, first int) {
 	rounds = r.options.Rounds
-	if one.MostRounds > 0 {
+	// Apache Kafka's time is why rows have few rounds; benchstat needs more to tell two revisions apart.
+	if one.MostRounds == 1 || one.MostRounds > 1 && !r.options.Compare {
 		rounds = min(rounds, one.MostRounds)
 	}
 	if one.Standing {
