@@ -84,3 +84,27 @@ func ExampleIncoming() {
 	// offset 0 waited for the disk: true
 	// offset 1 waited for the disk: false
 }
+
+// Learn why records are gone: here a producer has sent seconds for milliseconds.
+func ExampleRetentionRule() {
+	l, err := storage.Open(storage.Options{FS: vfs.NewMem(), Dir: "/orders-0", Observe: func(e storage.Event) {
+		switch e.Kind {
+		case storage.TimestampUnit:
+			fmt.Println("a timestamp seems to count in", e.Unit)
+		case storage.SegmentsDeleted:
+			fmt.Printf("deleted up to %d by %s=%d\n", e.To, e.Rule, e.Limit)
+		}
+	}})
+	check(err)
+	defer l.Close()
+	b := record.NewBuilder(record.DefaultBuilderOptions())
+	b.Append(time.Now().Unix(), nil, []byte("tea"), nil)
+	_, err = l.Append(b.Build(), storage.AppendOptions{})
+	check(err)
+	l.SetHighWatermark(1) // nothing above it is deleted
+	_, err = l.DeleteOldSegments()
+	check(err)
+	// Output:
+	// a timestamp seems to count in 1s
+	// deleted up to 1 by retention.ms=604800000
+}
