@@ -38,8 +38,8 @@ type memNode struct {
 	modTime time.Time
 
 	// Files: content now, content as of the last Sync, and the changes between the two in order.
-	data    []byte
-	synced  []byte
+	data    memContent
+	synced  memContent
 	pending []memWrite
 
 	// Directories: entries now, as of the last SyncDir, and the changes between the two in order.
@@ -48,12 +48,6 @@ type memNode struct {
 	changes []memChange
 	// done is how many changes there were before.
 	done int
-}
-
-// memWrite is a change of content that was not synced: bytes written at off, or (data nil) a cut or growth to off.
-type memWrite struct {
-	off  int64
-	data []byte
 }
 
 // memChange is a change of one directory that was not synced: names set to nodes, nil for removed. A rename inside
@@ -91,32 +85,9 @@ func (n *memNode) set(c memChange) {
 
 // write changes content and remembers the change.
 func (n *memNode) write(w memWrite) {
-	n.data = w.apply(n.data)
+	n.data.apply(w)
 	n.pending = append(n.pending, w)
 	n.modTime = time.Now()
-}
-
-// apply returns data after the change; data's array may be reused.
-func (w memWrite) apply(data []byte) []byte {
-	if w.data == nil {
-		return resize(data, w.off)
-	}
-	if end := w.off + int64(len(w.data)); end > int64(len(data)) {
-		data = resize(data, end)
-	}
-	copy(data[w.off:], w.data)
-	return data
-}
-
-// resize cuts data or extends it with zeros.
-func resize(data []byte, size int64) []byte {
-	if size <= int64(len(data)) {
-		return data[:size]
-	}
-	old := len(data)
-	data = slices.Grow(data, int(size)-old)[:size]
-	clear(data[old:])
-	return data
 }
 
 // parts splits a path into its names; relative paths count from the root.
@@ -194,7 +165,7 @@ func (m *Mem) openLocked(name string, flag int, perm fs.FileMode) (*memNode, err
 		return nil, fs.ErrExist
 	case n.isDir():
 		return nil, syscall.EISDIR
-	case flag&os.O_TRUNC != 0 && len(n.data) > 0:
+	case flag&os.O_TRUNC != 0 && n.data.size > 0:
 		n.write(memWrite{})
 	}
 	return n, nil
@@ -425,7 +396,7 @@ func (m *Mem) Usage(path string) (total, usable uint64, err error) {
 }
 
 func (n *memNode) size() uint64 {
-	sum := uint64(len(n.data))
+	sum := uint64(n.data.size)
 	for _, child := range n.entries {
 		sum += child.size()
 	}

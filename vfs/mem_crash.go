@@ -63,7 +63,7 @@ func (x *crash) node(n *memNode) *memNode {
 	x.seen[n] = c
 	if !n.isDir() {
 		c.data = crashData(n, x.keep)
-		c.synced = slices.Clone(c.data)
+		c.synced = c.data.clone()
 		return c
 	}
 	names := maps.Clone(n.durable)
@@ -79,37 +79,23 @@ func (x *crash) node(n *memNode) *memNode {
 }
 
 // crashData returns a file's content as the disk has it.
-func crashData(n *memNode, keep *rand.Rand) []byte {
-	data := slices.Clone(n.synced)
+func crashData(n *memNode, keep *rand.Rand) memContent {
+	data := n.synced.clone()
 	if keep == nil {
 		return data
 	}
 	for _, w := range n.pending {
 		if w.data == nil {
 			if keep.IntN(2) == 0 {
-				data = w.apply(data)
+				data.apply(w)
 			}
 			continue
 		}
-		for part := range sectors(w) {
+		for part := range w.cut(sectorSize) {
 			if keep.IntN(2) == 0 {
-				data = part.apply(data)
+				data.apply(part)
 			}
 		}
 	}
 	return data
-}
-
-// sectors cuts a write at the sector boundaries of the file.
-func sectors(w memWrite) func(yield func(memWrite) bool) {
-	return func(yield func(memWrite) bool) {
-		off, rest := w.off, w.data
-		for len(rest) > 0 {
-			n := min(int64(len(rest)), sectorSize-off%sectorSize)
-			if !yield(memWrite{off: off, data: rest[:n:n]}) {
-				return
-			}
-			off, rest = off+n, rest[n:]
-		}
-	}
 }

@@ -3,7 +3,6 @@ package vfs
 import (
 	"io"
 	"io/fs"
-	"slices"
 	"syscall"
 	"time"
 )
@@ -43,13 +42,13 @@ func (f *memFile) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 {
 		return 0, pathError("read", f.name, fs.ErrInvalid)
 	}
-	if off >= int64(len(f.node.data)) {
+	if off >= f.node.data.size {
 		if len(p) == 0 {
 			return 0, nil
 		}
 		return 0, io.EOF
 	}
-	n := copy(p, f.node.data[off:])
+	n := f.node.data.read(p, off)
 	if n < len(p) {
 		return n, io.EOF
 	}
@@ -64,8 +63,8 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	if off < 0 {
 		return 0, pathError("write", f.name, fs.ErrInvalid)
 	}
-	if len(p) > 0 {
-		f.node.write(memWrite{off: off, data: slices.Clone(p)})
+	for part := range (memWrite{off, p}).cut(memPage) {
+		f.node.write(part.owned())
 	}
 	return len(p), nil
 }
@@ -75,7 +74,7 @@ func (f *memFile) Size() (int64, error) {
 		return 0, err
 	}
 	defer f.fs.mu.Unlock()
-	return int64(len(f.node.data)), nil
+	return f.node.data.size, nil
 }
 
 func (f *memFile) Truncate(size int64) error {
@@ -86,7 +85,7 @@ func (f *memFile) Truncate(size int64) error {
 	if size < 0 {
 		return pathError("truncate", f.name, fs.ErrInvalid)
 	}
-	if size != int64(len(f.node.data)) {
+	if size != f.node.data.size {
 		f.node.write(memWrite{off: size})
 	}
 	return nil
@@ -98,7 +97,7 @@ func (f *memFile) Sync() error {
 	}
 	defer f.fs.mu.Unlock()
 	for _, w := range f.node.pending {
-		f.node.synced = w.apply(f.node.synced)
+		f.node.synced.apply(w)
 	}
 	f.node.pending = nil
 	return nil
@@ -123,7 +122,7 @@ type memInfo struct {
 }
 
 func (n *memNode) info(name string) memInfo {
-	return memInfo{name: name, size: int64(len(n.data)), mode: n.mode, modTime: n.modTime, node: n}
+	return memInfo{name: name, size: n.data.size, mode: n.mode, modTime: n.modTime, node: n}
 }
 
 func (i memInfo) Name() string       { return i.name }
