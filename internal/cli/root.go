@@ -28,6 +28,9 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		args = []string{"version"} // a template for cobra's flag would keep the linker from dropping unused methods
 	}
 	root := newRootCommand()
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		completeAll(root) // it would cost every other start a millisecond
+	}
 	root.SetArgs(args)
 	root.SetIn(stdin)
 	root.SetOut(stdout)
@@ -106,7 +109,6 @@ environment variable SAMSA_BOOTSTRAP.`,
 	root.AddCommand(newVersionCommand())
 	helpSaysWhatIsUnknown(root)
 	root.SetGlobalNormalizationFunc(kafkasName)
-	completeAll(root)
 	return root
 }
 
