@@ -66,7 +66,7 @@ func (c *cursor) position() int64 { return c.n * int64(c.size) }
 func (c *cursor) padding() (from int64, only bool, err error) {
 	from = c.position()
 	whole := c.f.SizeInBytes
-	buf := make([]byte, 64<<10)
+	buf := make([]byte, min(64<<10, max(0, whole-from)))
 	for at := from; at < whole; {
 		n, err := c.f.ReadAt(buf[:min(int64(len(buf)), whole-at)], at)
 		if n == 0 {

@@ -395,7 +395,7 @@ func modules() map[string]map[string]string {
 		"internal/console":           {"github.com/prometheus/client_golang/prometheus": "metrics in Prometheus' text format"},
 		"test/internal/rig":          {"github.com/twmb/franz-go/pkg/": "tests: clients", "go.uber.org/goleak": "tests: no goroutine is left"},
 		"internal/longtest":          {"pgregory.net/rapid": "how many random histories a model test runs"},
-		"internal/testarchive":       {"github.com/klauspost/compress/zstd": "archives of test data"},
+		"internal/testarchive":       {"github.com/klauspost/compress/gzip": "archives of test data", "github.com/klauspost/compress/zstd": "archives of test data"},
 		"internal/cli":               {"github.com/twmb/franz-go/pkg/": "the client and admin client", "github.com/spf13/": "the command line"},
 	}
 }

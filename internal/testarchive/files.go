@@ -2,7 +2,6 @@ package testarchive
 
 import (
 	"archive/tar"
-	"compress/gzip"
 	"errors"
 	"io"
 	"iter"
@@ -10,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -35,8 +35,8 @@ func Files(t testing.TB, archive string) iter.Seq2[*tar.Header, []byte] {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b, err := io.ReadAll(tr)
-			if err != nil {
+			b := make([]byte, h.Size)
+			if _, err := io.ReadFull(tr, b); err != nil {
 				t.Fatal(err)
 			}
 			if !yield(h, b) {
