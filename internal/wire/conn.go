@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -44,8 +45,9 @@ func newConn(s *Server, nc net.Conn, info *Listener) *conn {
 		ip = addr
 	}
 	c := &conn{s: s, nc: nc, listener: info, ip: ip}
-	c.client = Client{Host: "/" + ip, Addr: addr}
-	c.loopback = net.ParseIP(ip).IsLoopback()
+	c.client = Client{Host: "/" + ip, Addr: addr, Principal: Anonymous}
+	c.client.IP, _ = netip.ParseAddr(ip) // a pipe has none
+	c.loopback = c.client.IP.IsLoopback()
 	c.in.c, c.out.c = c, c
 	c.ctx, c.cancel = context.WithCancel(s.base)
 	return c

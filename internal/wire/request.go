@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,7 +27,29 @@ type Client struct {
 	Addr string
 	// SoftwareName and SoftwareVersion come from ApiVersions v3+; "" before it.
 	SoftwareName, SoftwareVersion string
+	// IP is the address of Host; not valid on connections that have none.
+	IP netip.Addr
+	// Principal is who the peer counts as, such as "User:alice", and Proof how it showed that. Only ApiVersions reaches the
+	// Handler before they are final.
+	Principal string
+	Proof     Proof
+	// Kept is the Handler's, for what it remembers of a connection. The first request never overlaps another, and may set it.
+	Kept any
 }
+
+// Anonymous is the principal of a peer that has not said who it is.
+const Anonymous = "User:ANONYMOUS"
+
+// Proof is how a peer showed who it is.
+type Proof int8
+
+// The proofs.
+const (
+	NoProof Proof = iota
+	ByCertificate
+	ByLogin
+	ByDelegationToken
+)
 
 // Request is one decoded request. It belongs to the connection, and so do its buffers: the Request itself, the body of a
 // Produce, and everything that aliases the frame (Records of a Produce, byte fields) are lent until Handle returns.
