@@ -10,6 +10,7 @@ func edges() []edge {
 		// record and vfs import nothing of ours.
 		{"vfs/overlay", "internal/layout", "names on disk"},
 		{"vfs/overlay", "vfs", "the two file systems it is made of"},
+		{"internal/keys", "internal/textfile", "PEM as people save it"},
 
 		// Paths that are not UTF-8.
 		{"vfs/overlay", "internal/pathtext", "paths in the journal"},
@@ -376,6 +377,10 @@ func modules() map[string]map[string]string {
 		"record": {
 			"github.com/klauspost/compress/": "gzip, snappy, zstd",
 			"github.com/pierrec/lz4/v4":      "lz4 frames with the block options that Kafka clients understand",
+		},
+		"internal/keys": {
+			"github.com/pavlo-v-chernykh/keystore-go/v4": "JKS",
+			"software.sslmate.com/src/go-pkcs12":         "PKCS#12 and encrypted PKCS#8",
 		},
 		"vfs":                 {"golang.org/x/sys/": "locks, disk usage"},
 		"internal/logscan":    {"golang.org/x/sys/": "what the page cache holds, and giving it back"},
