@@ -247,7 +247,7 @@ func (l *looker) writerOf(m *Metadata, say func(string, ...any)) {
 	}
 	if b := m.image.Brokers[l.r.NodeID]; b != nil {
 		features(b.Features)
-		if slices.Equal(b.Features, metadata.SupportedFeatures()) {
+		if b.IsSamsa() {
 			w.Program = "samsa"
 			say("it registered its features in Samsa's order")
 			return

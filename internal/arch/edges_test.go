@@ -135,6 +135,13 @@ func edges() []edge {
 		{"internal/config", "storage/checkpoint", "its reader of java.util.Properties, for server.properties"},
 		{"internal/config", "internal/spoken", "what a misspelt name or a value with a unit was meant to be"},
 		{"internal/config", "internal/textfile", "server.properties as people save it"},
+		{"internal/metadata", "internal/acl", "the image has its ACLs indexed"},
+		{"internal/controller", "internal/acl", "ACLs are created and deleted"},
+		{"internal/group", "internal/acl", "topics that a member may match or create"},
+		{"internal/handler", "internal/acl", "every API asks for rights"},
+		{"internal/console", "internal/acl", "who was refused what"},
+		{"internal/node", "internal/acl", "the authorizer"},
+
 		{"internal/metadata", "internal/logscan", "reading segments from start to end"},
 		{"internal/metadata", "internal/layout", "names on disk"},
 		{"internal/metadata", "inspect/logfile", "the metadata log is looked at before anything is written"},
@@ -387,6 +394,7 @@ func modules() map[string]map[string]string {
 		"internal/wire":       {"github.com/twmb/franz-go/pkg/": messages, "golang.org/x/sys/": "sendfile", "golang.org/x/sync/": "the budget of requests"},
 		"internal/wire/gen":   {"github.com/twmb/franz-go/pkg/kmsg": messages},
 		"internal/handler":    {"github.com/twmb/franz-go/pkg/": messages},
+		"internal/acl":        {"github.com/twmb/franz-go/pkg/kmsg": messages},
 		"internal/controller": {"github.com/twmb/franz-go/pkg/": messages},
 		"internal/group":      {"github.com/twmb/franz-go/pkg/": messages},
 

@@ -142,7 +142,7 @@ func unsupported(l Layers) error {
 			errs = append(errs, fmt.Errorf("%s=%s is not supported yet: %s", key, l.shown(key), why))
 		}
 	}
-	refuse(l.String("authorizer.class.name") != "", "authorizer.class.name", "requests are not authorized")
+	errs = append(errs, checkAuthorizer(l))
 	refuse(l.String("create.topic.policy.class.name") != "", "create.topic.policy.class.name", "policies are Java classes")
 	refuse(l.String("alter.config.policy.class.name") != "", "alter.config.policy.class.name", "policies are Java classes")
 	refuse(l.String("client.quota.callback.class") != "", "client.quota.callback.class", "quota callbacks are Java classes")

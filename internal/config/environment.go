@@ -18,7 +18,7 @@ func FromEnvironment(environ []string) (given []Given, warnings []Warning) {
 			continue
 		}
 		name := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(rest))
-		if (*Static)(nil).definitionOf(name) != nil {
+		if (*Static)(nil).definitionOf(name) != nil || authorizerKey(name) {
 			given = append(given, Given{Name: name, Value: value, Where: variable + " in the environment"})
 			continue
 		}

@@ -2,7 +2,7 @@ package config
 
 // securityRows holds the keys of TLS, SASL, authorization and tokens, as Kafka 4.4.0 defines them.
 var securityRows = []row{
-	{"authorizer.class.name", String, "", ReadOnly, nil, "Java class that decides who may do what."},
+	{"authorizer.class.name", String, "", ReadOnly, nil, "Turns ACLs on with org.apache.kafka.metadata.authorizer.StandardAuthorizer; empty: everybody may do everything."},
 	{"connection.failed.authentication.delay.ms", Int, "100", ReadOnly, atLeast(0), "How long the answer to a failed authentication is held back."},
 	{"connections.max.reauth.ms", Long, "0", ReadOnly, nil, "After how long a client must authenticate anew; 0 is never."},
 	{"delegation.token.expiry.check.interval.ms", Long, "3600000", ReadOnly, atLeast(1), "How often expired delegation tokens are removed."},

@@ -15,7 +15,7 @@ func Nearest(name string) string {
 	if from := topicSource(plain); from != nil { // a topic's name for it
 		return from[0].name
 	}
-	var names []string
+	names := []string{superUsers, allowEveryone}
 	for d := range BrokerKeys().All() {
 		if d.Name == "samsa."+plain {
 			return d.Name

@@ -185,7 +185,7 @@ func TestFilesAreJudgedAsKafkaDoes(t *testing.T) {
 		"listeners=PLAINTEXT://:-1,CONTROLLER://:9093":                                          "Kafka fails when it binds",
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,PLAINTEXT:SSL,CONTROLLER:PLAINTEXT": "no TLS yet",
 		"remote.log.storage.system.enable=true":                                                 "no tiered storage yet",
-		"authorizer.class.name=no.such.Authorizer":                                              "no authorizer yet; Kafka fails when it starts it",
+		"authorizer.class.name=no.such.Authorizer":                                              "only the standard one is known; Kafka fails when it starts it",
 		"controller.quorum.bootstrap.servers=":                                                  "a node is its own controller",
 	}
 	for _, c := range cases(t, "testdata/broker_cases.txt") {

@@ -33,6 +33,10 @@ func Load(props map[string]string) (*Static, []Warning, error) {
 	warnings := oddFolders(s.props)
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(s.props)) {
+		if authorizerKey(name) {
+			warnings = append(warnings, s.authorizerWarnings(name)...)
+			continue
+		}
 		d := s.definition(name)
 		if d == nil {
 			warnings = append(warnings, Warning{Key: name, Text: unknownText(name)})

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/pathtext"
 )
 
@@ -38,6 +39,8 @@ type Options struct {
 	MaxConnections int
 	// RequestTimes are shown among the metrics, if there are any.
 	RequestTimes *RequestTimes
+	// Authorizer, if there is one, adds /refusals.
+	Authorizer *acl.Authorizer
 }
 
 // Start serves the pages about n on l, which it takes over.
@@ -80,6 +83,9 @@ func Handler(n Node, o Options) http.Handler {
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { reply(w, http.StatusOK, health{State: n.State()}) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { ready(w, n) })
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+	if o.Authorizer != nil {
+		handleRefusals(mux, registry, o.Authorizer)
+	}
 	if o.Profiles {
 		handleProfiles(mux)
 	}

@@ -3,6 +3,8 @@ package group
 import (
 	"context"
 	"time"
+
+	"github.com/samsalog/samsa/internal/acl"
 )
 
 // Caller is the client that a request comes from.
@@ -11,6 +13,8 @@ type Caller struct {
 	ClientID string
 	// ClientHost is the peer's address as Kafka shows it, with the leading slash ("/127.0.0.1").
 	ClientHost string
+	// Rights are the client's; nil allows everything. The caller has checked what the request itself names.
+	Rights *acl.Subject
 	// Wait parks the request until done is closed (true), the time is over or the client has gone (false).
 	// nil: the request waits for done or for its context.
 	Wait func(done <-chan struct{}, timeout time.Duration) bool

@@ -6,13 +6,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/coord"
 )
 
 type describedConsumers = kmsg.ConsumerGroupDescribeResponseGroup
 
 // ConsumerGroupDescribe answers a ConsumerGroupDescribe request (versions 0 and 1).
-func (s *Service) ConsumerGroupDescribe(_ context.Context, _ Caller, req *kmsg.ConsumerGroupDescribeRequest) *kmsg.ConsumerGroupDescribeResponse {
+func (s *Service) ConsumerGroupDescribe(_ context.Context, c Caller, req *kmsg.ConsumerGroupDescribeRequest) *kmsg.ConsumerGroupDescribeResponse {
 	r := kmsg.NewPtrConsumerGroupDescribeResponse()
 	r.Version = req.Version
 	enabled := s.env.settings().ConsumerProtocol
@@ -28,7 +29,7 @@ func (s *Service) ConsumerGroupDescribe(_ context.Context, _ Caller, req *kmsg.C
 		}
 		d.Group = id
 		if req.IncludeAuthorizedOperations && d.ErrorCode == 0 {
-			d.AuthorizedOperations = allGroupOperations
+			d.AuthorizedOperations = c.Rights.Operations(acl.Group, id)
 		}
 		r.Groups = append(r.Groups, d)
 	}

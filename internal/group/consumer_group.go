@@ -16,6 +16,8 @@ type consumerGroup struct {
 	watched[*consumer.Member]
 	// resolve looks up the members' regular expressions again.
 	resolve *coord.Timer
+	// sponsorOf is by expression, and empty without an authorizer.
+	sponsorOf map[string]sponsor
 }
 
 func newConsumerGroup(id string) *consumerGroup {
@@ -164,7 +166,11 @@ func (m *machine) resolveExpressions(g *consumerGroup) coord.Result {
 		return coord.None()
 	}
 	c := consumer.Begin(g.Group)
-	c.Resolve(m.view(), m.nowMs())
+	v := m.view()
+	if m.env.guarded {
+		v.Hidden = g.hidden()
+	}
+	c.Resolve(v, m.nowMs())
 	return coord.Result{Records: c.Records, Done: func(err error) coord.Result {
 		if err != nil {
 			m.env.logger.Warn("cannot record what topics a group reads, it is tried again", "group", g.ID, "err", err)

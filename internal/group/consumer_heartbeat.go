@@ -109,6 +109,7 @@ func (m *machine) consumerHeartbeat(c Caller, req *beatRequest, a *answer[*beatR
 			return coord.None()
 		}
 		m.beaten(group, id)
+		m.noteRights(m.consumerOf(group), beaten.Member, c.Rights)
 		a.give(m.beatAnswer(group, beaten))
 		return coord.None()
 	}}

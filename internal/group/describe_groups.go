@@ -6,17 +6,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/coord"
 )
 
 type describedGroup = kmsg.DescribeGroupsResponseGroup
 
-// allGroupOperations is the bit field of what may be done with a group when nothing is forbidden: READ (3),
-// DELETE (6), DESCRIBE (8), DESCRIBE_CONFIGS (10) and ALTER_CONFIGS (11).
-const allGroupOperations = 1<<3 | 1<<6 | 1<<8 | 1<<10 | 1<<11
-
 // DescribeGroups answers a DescribeGroups request (versions 0 to 6).
-func (s *Service) DescribeGroups(_ context.Context, _ Caller, req *kmsg.DescribeGroupsRequest) *kmsg.DescribeGroupsResponse {
+func (s *Service) DescribeGroups(_ context.Context, c Caller, req *kmsg.DescribeGroupsRequest) *kmsg.DescribeGroupsResponse {
 	r := kmsg.NewPtrDescribeGroupsResponse()
 	r.Version = req.Version
 	for _, id := range req.Groups {
@@ -31,7 +28,7 @@ func (s *Service) DescribeGroups(_ context.Context, _ Caller, req *kmsg.Describe
 		}, describeFailed)
 		d.Group = id
 		if req.IncludeAuthorizedOperations && req.Version >= 3 && d.ErrorCode == 0 {
-			d.AuthorizedOperations = allGroupOperations
+			d.AuthorizedOperations = c.Rights.Operations(acl.Group, id)
 		}
 		r.Groups = append(r.Groups, d)
 	}

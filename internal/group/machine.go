@@ -34,6 +34,8 @@ type env struct {
 	rand        io.Reader
 	logger      *slog.Logger
 	counters    counters
+	// guarded is Options.Guarded.
+	guarded bool
 }
 
 // topicFinder is what the coordinator needs of the metadata; metadata.Topics is one.

@@ -30,6 +30,8 @@ type Options struct {
 	// HighWatermark is that of a partition; false if it is not known here. nil: nobody is told how far share groups are
 	// behind.
 	HighWatermark func(tp record.TopicPartition) (record.Offset, bool)
+	// Guarded says that the node has an authorizer, and callers have Rights.
+	Guarded bool
 	// CreateInternalTopic makes a topic that a streams application needs for itself; it returns nil if the topic exists.
 	// replicationFactor is 0 for the broker's default. nil: such topics are never made.
 	CreateInternalTopic func(name string, partitions int32, replicationFactor int16, configs map[string]string) error
@@ -98,7 +100,7 @@ func NewService(o Options) *Service {
 		o: o, closed: make(chan struct{}),
 		env: &env{
 			settings: o.Config, topics: topicsOf(o.Metadata), image: o.Metadata, consumerConfig: o.ConsumerConfig, streamsConfig: o.StreamsConfig,
-			shareConfig: o.ShareConfig, now: o.Now, rand: o.Rand, logger: o.Logger,
+			shareConfig: o.ShareConfig, now: o.Now, rand: o.Rand, logger: o.Logger, guarded: o.Guarded,
 		},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -6,13 +6,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/coord"
 )
 
 type describedShares = kmsg.ShareGroupDescribeResponseGroup
 
 // ShareGroupDescribe answers a ShareGroupDescribe request (version 1).
-func (s *Service) ShareGroupDescribe(_ context.Context, _ Caller, req *kmsg.ShareGroupDescribeRequest) *kmsg.ShareGroupDescribeResponse {
+func (s *Service) ShareGroupDescribe(_ context.Context, c Caller, req *kmsg.ShareGroupDescribeRequest) *kmsg.ShareGroupDescribeResponse {
 	r := kmsg.NewPtrShareGroupDescribeResponse()
 	r.Version = req.Version
 	enabled := s.servesShares()
@@ -28,7 +29,7 @@ func (s *Service) ShareGroupDescribe(_ context.Context, _ Caller, req *kmsg.Shar
 		}
 		d.GroupID = id
 		if req.IncludeAuthorizedOperations && d.ErrorCode == 0 {
-			d.AuthorizedOperations = allGroupOperations
+			d.AuthorizedOperations = c.Rights.Operations(acl.Group, id)
 		}
 		r.Groups = append(r.Groups, d)
 	}

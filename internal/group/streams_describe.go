@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/coord"
 )
 
@@ -15,7 +16,7 @@ type describedStreams = kmsg.StreamsGroupDescribeResponseGroup
 const topologyNotStored = 1
 
 // StreamsGroupDescribe answers a StreamsGroupDescribe request (versions 0 and 1).
-func (s *Service) StreamsGroupDescribe(_ context.Context, _ Caller, req *kmsg.StreamsGroupDescribeRequest) *kmsg.StreamsGroupDescribeResponse {
+func (s *Service) StreamsGroupDescribe(_ context.Context, c Caller, req *kmsg.StreamsGroupDescribeRequest) *kmsg.StreamsGroupDescribeResponse {
 	r := kmsg.NewPtrStreamsGroupDescribeResponse()
 	r.Version = req.Version
 	enabled := s.env.settings().StreamsProtocol
@@ -31,7 +32,7 @@ func (s *Service) StreamsGroupDescribe(_ context.Context, _ Caller, req *kmsg.St
 		}
 		d.Group = id
 		if req.IncludeAuthorizedOperations && d.ErrorCode == 0 {
-			d.AuthorizedOperations = allGroupOperations
+			d.AuthorizedOperations = c.Rights.Operations(acl.Group, id)
 		}
 		if req.IncludeTopologyDescription && d.ErrorCode == 0 {
 			d.TopologyDescriptionStatus = topologyNotStored

@@ -218,6 +218,14 @@ func (s *Service) createInternal(c Caller, group string, b streamsBeat) {
 	}
 	var failures []string
 	for _, t := range b.missing {
+		if !c.Rights.MayCreate(kmsg.StreamsGroupHeartbeat.Int16(), t.Name) {
+			failures = append(failures, t.Name+" (the client lacks the right CREATE)")
+		}
+	}
+	if len(failures) > 0 {
+		b.missing = nil // all or none, as in Kafka
+	}
+	for _, t := range b.missing {
 		if err := s.o.CreateInternalTopic(t.Name, t.Partitions, t.ReplicationFactor, t.Configs); err != nil {
 			s.o.Logger.Warn("cannot create an internal topic of a streams application", "topic", t.Name, "err", err)
 			failures = append(failures, t.Name+" ("+err.Error()+")")

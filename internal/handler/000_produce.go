@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/controller"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/replica"
@@ -34,7 +35,7 @@ func (h *Handler) produce(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.ProduceRequest)
 	resp := &produceAnswer{}
 	resp.SetVersion(req.Version)
-	p := produceCall{h: h, r: r, req: req, image: h.deps.Metadata.Image()}
+	p := produceCall{h: h, r: r, req: req, image: h.deps.Metadata.Image(), rights: h.rights(r)}
 	var one [1]produced
 	batches := p.admit(resp, one[:0])
 	slow := false
@@ -98,6 +99,8 @@ type produceCall struct {
 	r     *wire.Request
 	req   *kmsg.ProduceRequest
 	image *metadata.Image
+	// rights are nil without an authorizer.
+	rights *acl.Subject
 	// hinted are the leaders whose addresses the answer has already.
 	hinted map[int32]bool
 	// failed: some batch was refused.
@@ -108,18 +111,22 @@ type produceCall struct {
 // admit lays out the answer, and adds the batches that are not refused at the door to a list.
 func (c *produceCall) admit(resp *produceAnswer, batches []produced) []produced {
 	resp.Topics = slices.Grow(resp.topic[:0], len(c.req.Topics))
-	room := resp.partition[:0]
+	room, foreign := resp.partition[:0], c.foreignTransaction()
 	for i := range c.req.Topics {
 		t, out := &c.req.Topics[i], kmsg.NewProduceResponseTopic()
 		out.Topic, out.TopicID = t.Topic, t.TopicID
 		out.Partitions, room = slices.Grow(room, len(t.Partitions)), nil // it does not move: batches point into it
 		name, id, unknown := c.resolve(t)
-		last := newLastNamed(t.Partitions)
+		last, barred := newLastNamed(t.Partitions), c.barred(foreign, name, unknown)
 		for j := range t.Partitions {
 			if p := &t.Partitions[j]; last.counts(p.Partition, j) {
 				out.Partitions = append(out.Partitions, kmsg.NewProduceResponseTopicPartition())
 				b := produced{topic: name, id: id, out: &out.Partitions[len(out.Partitions)-1]}
 				b.out.Partition, b.out.BaseOffset = p.Partition, -1
+				if barred != 0 {
+					c.refuse(&b, barred, "")
+					continue
+				}
 				if fault := c.open(&b, p.Records, unknown); fault != nil {
 					c.describe(b.out, fault.text)
 					c.refuse(&b, fault.code, fault.text)

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/wire"
@@ -146,9 +147,18 @@ func (f *fetchCall) read() (bytes int, now bool) {
 	f.results = make([]*fetchResult, 0, len(f.parts))
 	f.found = make([]*replica.Partition, len(f.parts))
 	budget, first := f.maxBytes, true
+	barred, refused := int16(0), 0
 	for i, p := range f.parts {
 		res := &fetchResult{part: p, leader: -1, epoch: -1}
 		f.results = append(f.results, res)
+		if i == 0 || p.topic != f.parts[i-1].topic || p.id != f.parts[i-1].id {
+			barred = f.barred(p)
+		}
+		if barred != 0 {
+			res.code, res.unread = barred, true
+			refused++
+			continue
+		}
 		part, err := f.find(p)
 		if errors.Is(err, replica.ErrUnknownPartition) {
 			res.code, res.unread = unknownCode(f.r.Version, f.image, p), true
@@ -170,7 +180,29 @@ func (f *fetchCall) read() (bytes int, now bool) {
 		}
 		now = now || res.fetched.Diverging != nil
 	}
-	return bytes, now
+	return bytes, now || refused == len(f.parts)
+}
+
+// barred returns the code for a partition that the client may not read, else 0. It is asked at every read, so that a right
+// that is taken away ends for sessions and waiting requests too.
+func (f *fetchCall) barred(p *fetchPart) int16 {
+	rights, op, kind, name := f.h.rights(f.r), acl.Read, acl.Topic, p.topic
+	switch {
+	case rights == nil:
+		return 0
+	case f.replica >= 0:
+		op, kind, name = acl.ClusterAction, acl.Cluster, acl.ClusterName
+	case f.r.Version >= fetchTopicID:
+		t := f.image.Topics.ByID(p.id)
+		if t == nil {
+			return kerr.UnknownTopicID.Code
+		}
+		name = t.Name
+	}
+	if !rights.May(f.r.Key, op, kind, name) {
+		return kerr.TopicAuthorizationFailed.Code
+	}
+	return 0
 }
 
 // errNegativeLimit is a byte limit below zero, which Kafka answers with UNKNOWN_SERVER_ERROR.

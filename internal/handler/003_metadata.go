@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
@@ -33,7 +34,9 @@ func (h *Handler) metadata(_ context.Context, r *wire.Request) wire.Reply {
 	c := metadataCall{h: h, r: r, req: req, image: h.deps.Metadata.Image()}
 	if req.Topics == nil || r.Version < metadataNone && len(req.Topics) == 0 {
 		for t := range c.image.Topics.All() {
-			resp.Topics = append(resp.Topics, c.describe(t))
+			if h.could(r, acl.Describe, acl.Topic, t.Name) {
+				resp.Topics = append(resp.Topics, c.describe(t))
+			}
 		}
 	} else {
 		resp.Topics = c.asked()
@@ -48,7 +51,7 @@ func (h *Handler) metadata(_ context.Context, r *wire.Request) wire.Reply {
 	resp.ClusterID = &c.image.ClusterID
 	resp.ControllerID = h.controllerID(c.image, r.Listener.Name)
 	if req.IncludeClusterAuthorizedOperations && r.Version >= metadataOperations && r.Version < metadataNoCluster {
-		resp.AuthorizedOperations = clusterOperations
+		resp.AuthorizedOperations = h.rights(r).Operations(acl.Cluster, acl.ClusterName)
 	}
 	return wire.Reply{Body: resp}
 }
@@ -112,8 +115,17 @@ func (c *metadataCall) asked() []kmsg.MetadataResponseTopic {
 				out = append(out, unknownID(id))
 				continue
 			}
+			if !c.allowed(topic.Name) {
+				out = append(out, forbidden(nil, id))
+				continue
+			}
 		default:
 			if names[*t.Topic] {
+				continue
+			}
+			if !c.allowed(*t.Topic) {
+				names[*t.Topic] = true
+				out = append(out, forbidden(t.Topic, id))
 				continue
 			}
 			topic = c.find(*t.Topic)
@@ -127,6 +139,20 @@ func (c *metadataCall) asked() []kmsg.MetadataResponseTopic {
 			out = append(out, c.describe(topic))
 		}
 	}
+	return out
+}
+
+// allowed reports whether the client may know of a topic and, if asking would create it, may do that.
+func (c *metadataCall) allowed(name string) bool {
+	rights := c.h.rights(c.r)
+	return rights == nil || rights.May(c.r.Key, acl.Describe, acl.Topic, name) &&
+		(c.image.Topics.ByName(name) != nil || !c.creates() || rights.MayCreate(c.r.Key, name))
+}
+
+// forbidden tells no more of a topic than the client has said itself.
+func forbidden(name *string, id record.UUID) kmsg.MetadataResponseTopic {
+	out := kmsg.NewMetadataResponseTopic()
+	out.Topic, out.TopicID, out.ErrorCode = name, id, kerr.TopicAuthorizationFailed.Code
 	return out
 }
 
@@ -154,7 +180,7 @@ func unknownID(id record.UUID) kmsg.MetadataResponseTopic {
 // clients that do not retry give up. nil: there is none.
 func (c *metadataCall) find(name string) *metadata.Topic {
 	t := c.image.Topics.ByName(name)
-	if t != nil || !c.mayCreate(name) {
+	if t != nil || !c.creates() || topicNameFault(name) != "" {
 		return t
 	}
 	if err := c.h.autoCreate(name); err != nil {
@@ -168,10 +194,10 @@ func (c *metadataCall) find(name string) *metadata.Topic {
 	return t
 }
 
-// mayCreate reports whether asking for a name creates a topic. Before version 4 clients could not say that they do
+// creates reports whether asking for a name creates a topic. Before version 4 clients could not say that they do
 // not want it.
-func (c *metadataCall) mayCreate(name string) bool {
-	if c.r.Version >= metadataAutoCreate && !c.req.AllowAutoTopicCreation || topicNameFault(name) != "" {
+func (c *metadataCall) creates() bool {
+	if c.r.Version >= metadataAutoCreate && !c.req.AllowAutoTopicCreation {
 		return false
 	}
 	return c.h.deps.Config().Bool("auto.create.topics.enable")
@@ -179,7 +205,7 @@ func (c *metadataCall) mayCreate(name string) bool {
 
 func (c *metadataCall) operations(out *kmsg.MetadataResponseTopic) {
 	if c.req.IncludeTopicAuthorizedOperations && c.r.Version >= metadataOperations {
-		out.AuthorizedOperations = topicOperations
+		out.AuthorizedOperations = c.h.rights(c.r).Operations(acl.Topic, *out.Topic)
 	}
 }
 

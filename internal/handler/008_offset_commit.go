@@ -10,5 +10,5 @@ import (
 
 // offsetCommit stores the positions of a group.
 func (h *Handler) offsetCommit(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.OffsetCommit(ctx, caller(ctx, r), r.Body.(*kmsg.OffsetCommitRequest))}
+	return wire.Reply{Body: h.deps.Groups.OffsetCommit(ctx, h.caller(ctx, r), r.Body.(*kmsg.OffsetCommitRequest))}
 }

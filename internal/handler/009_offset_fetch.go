@@ -10,5 +10,5 @@ import (
 
 // offsetFetch tells the positions that groups have stored.
 func (h *Handler) offsetFetch(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.OffsetFetch(ctx, caller(ctx, r), r.Body.(*kmsg.OffsetFetchRequest))}
+	return wire.Reply{Body: h.deps.Groups.OffsetFetch(ctx, h.caller(ctx, r), r.Body.(*kmsg.OffsetFetchRequest))}
 }

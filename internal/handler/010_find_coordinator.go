@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/group"
 	"github.com/samsalog/samsa/internal/metadata"
 	sharestate "github.com/samsalog/samsa/internal/share/coordinator"
@@ -57,7 +58,7 @@ func (h *Handler) coordinator(ctx context.Context, r *wire.Request, kind int8, k
 	out := kmsg.NewFindCoordinatorResponseCoordinator()
 	out.Key, out.NodeID, out.Port = key, -1, -1
 	out.ErrorMessage = kmsg.StringPtr("")
-	node, fault := h.coordinatorNode(ctx, r.Version, kind, key)
+	node, fault := h.coordinatorNode(ctx, r, kind, key)
 	if fault != nil {
 		out.ErrorCode, out.ErrorMessage = fault.code.Code, &fault.text
 		return out
@@ -74,18 +75,32 @@ func (h *Handler) coordinator(ctx context.Context, r *wire.Request, kind int8, k
 }
 
 // coordinatorNode returns the node that coordinates a key.
-func (h *Handler) coordinatorNode(ctx context.Context, version int16, kind int8, key string) (int32, *fault) {
+func (h *Handler) coordinatorNode(ctx context.Context, r *wire.Request, kind int8, key string) (int32, *fault) {
 	switch {
+	case kind == groupCoordinator && !h.may(r, acl.Describe, acl.Group, key):
+		return -1, noCoordinator(r, acl.Group)
+	case kind == transactionCoordinator && !h.may(r, acl.Describe, acl.TransactionalID, key):
+		return -1, noCoordinator(r, acl.TransactionalID)
+	case kind == shareCoordinator && r.Version >= coordinatorShare && !h.may(r, acl.ClusterAction, acl.Cluster, acl.ClusterName):
+		return -1, noCoordinator(r, acl.Cluster)
 	case kind == groupCoordinator:
 		return h.coordinatorOf(ctx, "group", key, group.OffsetsTopic, h.deps.Groups.Locate)
 	case kind == transactionCoordinator:
 		return h.coordinatorOf(ctx, "transactional_id", key, txn.TransactionsTopic, h.deps.Transactions.Locate)
-	case kind == shareCoordinator && (version < coordinatorShare || !sharePartitionKey(key)):
+	case kind == shareCoordinator && (r.Version < coordinatorShare || !sharePartitionKey(key)):
 		return -1, &fault{code: kerr.InvalidRequest}
 	case kind == shareCoordinator:
 		return h.coordinatorOf(ctx, "share_partition", key, sharestate.StateTopic, h.deps.ShareState.Locate)
 	}
 	return -1, &fault{kerr.InvalidRequest, "there are no coordinators of type " + strconv.Itoa(int(kind))}
+}
+
+// noCoordinator is the fault for a missing right, with a text where Kafka has one.
+func noCoordinator(r *wire.Request, t acl.ResourceType) *fault {
+	if r.Version >= coordinatorBatch && t != acl.Cluster {
+		return &fault{code: lacking(t)}
+	}
+	return &fault{lacking(t), lacking(t).Description}
 }
 
 // coordinatorOf returns the leader of a key's partition of a coordinator's topic, which is made if need be.

@@ -10,5 +10,5 @@ import (
 
 // leaveGroup takes members out of a group.
 func (h *Handler) leaveGroup(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.LeaveGroup(ctx, caller(ctx, r), r.Body.(*kmsg.LeaveGroupRequest))}
+	return wire.Reply{Body: h.deps.Groups.LeaveGroup(ctx, h.caller(ctx, r), r.Body.(*kmsg.LeaveGroupRequest))}
 }

@@ -10,5 +10,5 @@ import (
 
 // syncGroup hands a member its assignment; it waits for the group's leader.
 func (h *Handler) syncGroup(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.SyncGroup(ctx, caller(ctx, r), r.Body.(*kmsg.SyncGroupRequest))}
+	return wire.Reply{Body: h.deps.Groups.SyncGroup(ctx, h.caller(ctx, r), r.Body.(*kmsg.SyncGroupRequest))}
 }

@@ -10,5 +10,5 @@ import (
 
 // describeGroups describes groups with their members.
 func (h *Handler) describeGroups(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.DescribeGroups(ctx, caller(ctx, r), r.Body.(*kmsg.DescribeGroupsRequest))}
+	return wire.Reply{Body: h.deps.Groups.DescribeGroups(ctx, h.caller(ctx, r), r.Body.(*kmsg.DescribeGroupsRequest))}
 }

@@ -10,5 +10,5 @@ import (
 
 // listGroups lists the groups that this node coordinates.
 func (h *Handler) listGroups(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.ListGroups(ctx, caller(ctx, r), r.Body.(*kmsg.ListGroupsRequest))}
+	return wire.Reply{Body: h.deps.Groups.ListGroups(ctx, h.caller(ctx, r), r.Body.(*kmsg.ListGroupsRequest))}
 }

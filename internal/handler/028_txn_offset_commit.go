@@ -10,5 +10,5 @@ import (
 
 // txnOffsetCommit stores the positions of a group as part of a transaction.
 func (h *Handler) txnOffsetCommit(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.TxnOffsetCommit(ctx, caller(ctx, r), r.Body.(*kmsg.TxnOffsetCommitRequest))}
+	return wire.Reply{Body: h.deps.Groups.TxnOffsetCommit(ctx, h.caller(ctx, r), r.Body.(*kmsg.TxnOffsetCommitRequest))}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/pathtext"
@@ -33,7 +34,11 @@ func (h *Handler) describeConfigs(_ context.Context, r *wire.Request) wire.Reply
 				continue
 			}
 		}
-		entries, err := h.describe(image, l, metadata.ConfigResource{Type: int8(res.ResourceType), Name: res.ResourceName})
+		var entries []config.Entry
+		err := h.configRight(r, acl.DescribeConfigs, int8(res.ResourceType), res.ResourceName)
+		if err == nil {
+			entries, err = h.describe(image, l, metadata.ConfigResource{Type: int8(res.ResourceType), Name: res.ResourceName})
+		}
 		out.ErrorCode, out.ErrorMessage = configCode(err)
 		if out.ErrorMessage == nil || out.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 			out.ErrorMessage = new(string) // Kafka has the empty text here, not null

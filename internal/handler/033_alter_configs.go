@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
@@ -23,7 +24,7 @@ func (h *Handler) alterConfigs(_ context.Context, r *wire.Request) wire.Reply {
 		out.ResourceType, out.ResourceName = res.ResourceType, res.ResourceName
 		err := errTwice()
 		if !double[i] {
-			err = h.replace(res, req.ValidateOnly)
+			err = h.replace(r, res, req.ValidateOnly)
 		}
 		out.ErrorCode, out.ErrorMessage = configCode(err)
 		resp.Resources = append(resp.Resources, out)
@@ -31,7 +32,7 @@ func (h *Handler) alterConfigs(_ context.Context, r *wire.Request) wire.Reply {
 	return wire.Reply{Body: resp}
 }
 
-func (h *Handler) replace(res kmsg.AlterConfigsRequestResource, validateOnly bool) error {
+func (h *Handler) replace(r *wire.Request, res kmsg.AlterConfigsRequestResource, validateOnly bool) error {
 	changes := make([]config.Change, len(res.Configs))
 	for i, c := range res.Configs {
 		changes[i] = config.Change{Name: c.Name, Op: config.OpSet, Value: c.Value}
@@ -41,6 +42,9 @@ func (h *Handler) replace(res kmsg.AlterConfigsRequestResource, validateOnly boo
 	}
 	if int8(res.ResourceType) == metadata.BrokerLoggerResource {
 		return faultf(kerr.InvalidRequest, "log levels are changed with IncrementalAlterConfigs only")
+	}
+	if err := h.configRight(r, acl.AlterConfigs, int8(res.ResourceType), res.ResourceName); err != nil {
+		return err
 	}
 	return h.edit(int8(res.ResourceType), res.ResourceName, func(keys *config.Set, _ map[string]string) (map[string]string, error) {
 		return config.Apply(keys, nil, changes)

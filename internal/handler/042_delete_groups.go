@@ -10,5 +10,5 @@ import (
 
 // deleteGroups deletes groups without members.
 func (h *Handler) deleteGroups(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.DeleteGroups(ctx, caller(ctx, r), r.Body.(*kmsg.DeleteGroupsRequest))}
+	return wire.Reply{Body: h.deps.Groups.DeleteGroups(ctx, h.caller(ctx, r), r.Body.(*kmsg.DeleteGroupsRequest))}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
@@ -22,7 +23,7 @@ func (h *Handler) incrementalAlterConfigs(_ context.Context, r *wire.Request) wi
 		out.ResourceType, out.ResourceName = res.ResourceType, res.ResourceName
 		err := errTwice()
 		if !double[i] {
-			err = h.amend(res, req.ValidateOnly)
+			err = h.amend(r, res, req.ValidateOnly)
 		}
 		out.ErrorCode, out.ErrorMessage = configCode(err)
 		resp.Resources = append(resp.Resources, out)
@@ -30,12 +31,15 @@ func (h *Handler) incrementalAlterConfigs(_ context.Context, r *wire.Request) wi
 	return wire.Reply{Body: resp}
 }
 
-func (h *Handler) amend(res kmsg.IncrementalAlterConfigsRequestResource, validateOnly bool) error {
+func (h *Handler) amend(r *wire.Request, res kmsg.IncrementalAlterConfigsRequestResource, validateOnly bool) error {
 	changes := make([]config.Change, len(res.Configs))
 	for i, c := range res.Configs {
 		changes[i] = config.Change{Name: c.Name, Op: config.Op(c.Op), Value: c.Value}
 	}
 	if err := config.CheckChanges(changes); err != nil {
+		return err
+	}
+	if err := h.configRight(r, acl.AlterConfigs, int8(res.ResourceType), res.ResourceName); err != nil {
 		return err
 	}
 	if int8(res.ResourceType) == metadata.BrokerLoggerResource {

@@ -10,5 +10,5 @@ import (
 
 // offsetDelete deletes positions that a group has stored.
 func (h *Handler) offsetDelete(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.OffsetDelete(ctx, caller(ctx, r), r.Body.(*kmsg.OffsetDeleteRequest))}
+	return wire.Reply{Body: h.deps.Groups.OffsetDelete(ctx, h.caller(ctx, r), r.Body.(*kmsg.OffsetDeleteRequest))}
 }

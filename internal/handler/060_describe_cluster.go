@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
 )
@@ -16,13 +17,6 @@ import (
 const (
 	brokerEndpoints     = 1
 	controllerEndpoints = 2
-)
-
-// clusterOperations and topicOperations are the bit fields of what a client may do, bit n standing for operation
-// code n of AclOperation: everything that applies to the resource, since there is no authorizer.
-const (
-	clusterOperations = 1<<5 | 1<<7 | 1<<8 | 1<<9 | 1<<10 | 1<<11 | 1<<12       // 8096
-	topicOperations   = 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11 // 3576
 )
 
 // describeCluster lists the brokers that can be reached through the request's listener.
@@ -44,7 +38,7 @@ func (h *Handler) describeCluster(_ context.Context, r *wire.Request) wire.Reply
 	}
 	resp.ControllerID = h.controllerID(image, r.Listener.Name)
 	if req.IncludeClusterAuthorizedOperations {
-		resp.ClusterAuthorizedOperations = clusterOperations
+		resp.ClusterAuthorizedOperations = h.rights(r).Operations(acl.Cluster, acl.ClusterName)
 	}
 	return wire.Reply{Body: resp}
 }

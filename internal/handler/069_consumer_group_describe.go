@@ -10,5 +10,5 @@ import (
 
 // consumerGroupDescribe describes groups of the consumer protocol with their members.
 func (h *Handler) consumerGroupDescribe(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.ConsumerGroupDescribe(ctx, caller(ctx, r), r.Body.(*kmsg.ConsumerGroupDescribeRequest))}
+	return wire.Reply{Body: h.deps.Groups.ConsumerGroupDescribe(ctx, h.caller(ctx, r), r.Body.(*kmsg.ConsumerGroupDescribeRequest))}
 }

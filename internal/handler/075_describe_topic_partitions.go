@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
 )
@@ -18,11 +19,14 @@ func (h *Handler) describeTopicPartitions(_ context.Context, r *wire.Request) wi
 	resp := kmsg.NewPtrDescribeTopicPartitionsResponse()
 	image := h.deps.Metadata.Image()
 	names, all := askedNames(image, req)
+	if all {
+		names = slices.DeleteFunc(names, func(name string) bool { return !h.could(r, acl.Describe, acl.Topic, name) })
+	}
 	first := int32(0)
 	if c := req.Cursor; c != nil {
 		at, found := slices.BinarySearch(names, c.Topic)
 		if c.Partition < 0 || !all && !found {
-			resp.Topics = refusedPartitions(names)
+			resp.Topics = refusedPartitions(names, kerr.InvalidRequest)
 			return wire.Reply{Body: resp}
 		}
 		names = names[at:]
@@ -30,6 +34,14 @@ func (h *Handler) describeTopicPartitions(_ context.Context, r *wire.Request) wi
 			first = c.Partition
 		}
 	}
+	var refused []string
+	names = slices.DeleteFunc(names, func(name string) bool {
+		if all || h.may(r, acl.Describe, acl.Topic, name) {
+			return false
+		}
+		refused = append(refused, name)
+		return true
+	})
 	left := max(1, min(int(req.ResponsePartitionLimit), h.deps.Config().Int("max.request.partition.size.limit")))
 	for _, name := range names {
 		if left == 0 {
@@ -37,6 +49,7 @@ func (h *Handler) describeTopicPartitions(_ context.Context, r *wire.Request) wi
 			break
 		}
 		t := describedTopic(image, name, r.Listener.Name, first, left)
+		t.AuthorizedOperations = h.rights(r).Operations(acl.Topic, name)
 		resp.Topics = append(resp.Topics, t)
 		left -= len(t.Partitions)
 		if next := first + int32(len(t.Partitions)); left == 0 && hasPartition(image, name, next) {
@@ -45,6 +58,7 @@ func (h *Handler) describeTopicPartitions(_ context.Context, r *wire.Request) wi
 		}
 		first = 0
 	}
+	resp.Topics = append(resp.Topics, refusedPartitions(refused, kerr.TopicAuthorizationFailed)...)
 	return wire.Reply{Body: resp}
 }
 
@@ -68,10 +82,10 @@ func askedNames(image *metadata.Image, req *kmsg.DescribeTopicPartitionsRequest)
 	return slices.Compact(names), false
 }
 
-func refusedPartitions(names []string) (out []kmsg.DescribeTopicPartitionsResponseTopic) {
+func refusedPartitions(names []string, why *kerr.Error) (out []kmsg.DescribeTopicPartitionsResponseTopic) {
 	for _, name := range names {
 		t := kmsg.NewDescribeTopicPartitionsResponseTopic()
-		t.Topic, t.ErrorCode = kmsg.StringPtr(name), kerr.InvalidRequest.Code
+		t.Topic, t.ErrorCode = kmsg.StringPtr(name), why.Code
 		out = append(out, t)
 	}
 	return out
@@ -86,7 +100,7 @@ func nextCursor(topic string, partition int32) *kmsg.DescribeTopicPartitionsResp
 // describedTopic describes up to limit partitions of a topic, from first on.
 func describedTopic(image *metadata.Image, name, listener string, first int32, limit int) kmsg.DescribeTopicPartitionsResponseTopic {
 	out := kmsg.NewDescribeTopicPartitionsResponseTopic()
-	out.Topic, out.IsInternal, out.AuthorizedOperations = &name, internalTopic(name), topicOperations
+	out.Topic, out.IsInternal = &name, internalTopic(name)
 	t := image.Topics.ByName(name)
 	switch {
 	case t == nil && topicNameFault(name) != "":

@@ -17,5 +17,5 @@ func (h *Handler) shareGroupHeartbeat(ctx context.Context, r *wire.Request) wire
 		resp.Version, resp.ErrorCode = req.Version, kerr.InvalidRequest.Code
 		return wire.Reply{Body: resp}
 	}
-	return wire.Reply{Body: h.deps.Groups.ShareGroupHeartbeat(ctx, caller(ctx, r), req)}
+	return wire.Reply{Body: h.deps.Groups.ShareGroupHeartbeat(ctx, h.caller(ctx, r), req)}
 }

@@ -10,5 +10,5 @@ import (
 
 // shareGroupDescribe describes share groups with their members.
 func (h *Handler) shareGroupDescribe(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.ShareGroupDescribe(ctx, caller(ctx, r), r.Body.(*kmsg.ShareGroupDescribeRequest))}
+	return wire.Reply{Body: h.deps.Groups.ShareGroupDescribe(ctx, h.caller(ctx, r), r.Body.(*kmsg.ShareGroupDescribeRequest))}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/share"
@@ -131,8 +132,16 @@ type shareCall struct {
 	renews        bool
 }
 
-// find looks a partition up by the topic id. Where that fails, the image of now decides: the request may have waited.
+// find looks up a partition that the client may read. Where that fails, the image of now decides: the request may have waited.
 func (s *shareCall) find(p share.Part) (*replica.Partition, error) {
+	if rights := s.h.rights(s.r); rights != nil {
+		switch t := s.h.deps.Metadata.Image().Topics.ByID(p.Topic); {
+		case t == nil:
+			return nil, kerr.UnknownTopicID
+		case !rights.May(s.r.Key, acl.Read, acl.Topic, t.Name):
+			return nil, kerr.TopicAuthorizationFailed
+		}
+	}
 	leader, err := s.h.hosted(s.image, p.Topic, p.Partition)
 	if err == nil {
 		return leader, nil

@@ -2,6 +2,7 @@ package handler
 
 import (
 	"context"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,27 +21,33 @@ func (h *Handler) streamsGroupHeartbeat(ctx context.Context, r *wire.Request) wi
 		resp.ErrorMessage = kmsg.StringPtr("An application cannot have a topic called " + name + ".")
 		return wire.Reply{Body: resp}
 	}
-	return wire.Reply{Body: h.deps.Groups.StreamsGroupHeartbeat(ctx, caller(ctx, r), req)}
+	return wire.Reply{Body: h.deps.Groups.StreamsGroupHeartbeat(ctx, h.caller(ctx, r), req)}
 }
 
 // refusedTopic finds a topic that an application cannot have: the broker's own, and those that no topic can be called.
 func refusedTopic(t *kmsg.StreamsGroupHeartbeatRequestTopology) (string, bool) {
-	if t == nil {
-		return "", false
-	}
-	for i := range t.Subtopologies {
-		s := &t.Subtopologies[i]
-		names := append(append([]string(nil), s.SourceTopics...), s.RepartitionSinkTopics...)
-		for _, topics := range [][]kmsg.TopicInfo{s.RepartitionSourceTopics, s.StateChangelogTopics} {
-			for _, x := range topics {
-				names = append(names, x.Topic)
-			}
-		}
-		for _, name := range names {
-			if internalTopic(name) || controller.CheckTopicName(name) != nil {
-				return name, true
-			}
+	for _, name := range topologyTopics(t) {
+		if internalTopic(name) || controller.CheckTopicName(name) != nil {
+			return name, true
 		}
 	}
 	return "", false
+}
+
+func topologyTopics(t *kmsg.StreamsGroupHeartbeatRequestTopology) (names []string) {
+	if t == nil {
+		return nil
+	}
+	for _, s := range t.Subtopologies {
+		names = append(names, subtopologyTopics(s.SourceTopics, s.RepartitionSinkTopics, s.RepartitionSourceTopics, s.StateChangelogTopics)...)
+	}
+	return names
+}
+
+func subtopologyTopics(sources, sinks []string, repartitioned, changelogs []kmsg.TopicInfo) []string {
+	names := slices.Concat(sources, sinks)
+	for _, x := range slices.Concat(repartitioned, changelogs) {
+		names = append(names, x.Topic)
+	}
+	return names
 }

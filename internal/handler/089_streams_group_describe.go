@@ -10,5 +10,5 @@ import (
 
 // streamsGroupDescribe describes groups of the streams protocol with their topology and members.
 func (h *Handler) streamsGroupDescribe(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.StreamsGroupDescribe(ctx, caller(ctx, r), r.Body.(*kmsg.StreamsGroupDescribeRequest))}
+	return wire.Reply{Body: h.deps.Groups.StreamsGroupDescribe(ctx, h.caller(ctx, r), r.Body.(*kmsg.StreamsGroupDescribeRequest))}
 }

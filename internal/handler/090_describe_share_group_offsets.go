@@ -10,5 +10,5 @@ import (
 
 // describeShareGroupOffsets tells where share groups stand.
 func (h *Handler) describeShareGroupOffsets(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.DescribeShareGroupOffsets(ctx, caller(ctx, r), r.Body.(*kmsg.DescribeShareGroupOffsetsRequest))}
+	return wire.Reply{Body: h.deps.Groups.DescribeShareGroupOffsets(ctx, h.caller(ctx, r), r.Body.(*kmsg.DescribeShareGroupOffsetsRequest))}
 }

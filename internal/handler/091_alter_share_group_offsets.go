@@ -10,5 +10,5 @@ import (
 
 // alterShareGroupOffsets has share groups without members begin elsewhere.
 func (h *Handler) alterShareGroupOffsets(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.AlterShareGroupOffsets(ctx, caller(ctx, r), r.Body.(*kmsg.AlterShareGroupOffsetsRequest))}
+	return wire.Reply{Body: h.deps.Groups.AlterShareGroupOffsets(ctx, h.caller(ctx, r), r.Body.(*kmsg.AlterShareGroupOffsetsRequest))}
 }

@@ -10,5 +10,5 @@ import (
 
 // deleteShareGroupOffsets has share groups without members forget topics.
 func (h *Handler) deleteShareGroupOffsets(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.DeleteShareGroupOffsets(ctx, caller(ctx, r), r.Body.(*kmsg.DeleteShareGroupOffsetsRequest))}
+	return wire.Reply{Body: h.deps.Groups.DeleteShareGroupOffsets(ctx, h.caller(ctx, r), r.Body.(*kmsg.DeleteShareGroupOffsetsRequest))}
 }

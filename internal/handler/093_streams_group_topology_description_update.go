@@ -10,5 +10,5 @@ import (
 
 // streamsGroupTopologyDescriptionUpdate would keep what an application looks like inside (KIP-1331).
 func (h *Handler) streamsGroupTopologyDescriptionUpdate(ctx context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Groups.StreamsGroupTopologyDescriptionUpdate(ctx, caller(ctx, r), r.Body.(*kmsg.StreamsGroupTopologyDescriptionUpdateRequest))}
+	return wire.Reply{Body: h.deps.Groups.StreamsGroupTopologyDescriptionUpdate(ctx, h.caller(ctx, r), r.Body.(*kmsg.StreamsGroupTopologyDescriptionUpdateRequest))}
 }

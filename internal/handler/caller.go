@@ -9,10 +9,11 @@ import (
 )
 
 // caller is the client of a request as the group coordinator sees it.
-func caller(ctx context.Context, r *wire.Request) group.Caller {
+func (h *Handler) caller(ctx context.Context, r *wire.Request) group.Caller {
 	return group.Caller{
 		ClientID:   r.ClientID,
 		ClientHost: r.Client.Host,
+		Rights:     h.rights(r),
 		Wait:       func(done <-chan struct{}, timeout time.Duration) bool { return r.Wait(ctx, done, timeout) },
 		Gone:       ctx.Done(),
 	}

@@ -40,6 +40,8 @@ func configCode(err error) (int16, *string) {
 		unknown *config.UnknownError
 	)
 	switch {
+	case errors.As(err, &f) && text == "":
+		return f.code.Code, nil
 	case errors.As(err, &f):
 		return f.code.Code, &text
 	case errors.As(err, &request):

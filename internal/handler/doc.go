@@ -19,6 +19,7 @@
 //   - HND-3: every topic and partition asked of a data API is answered, also when all of it is refused.
 //   - HND-4: responses are made with kmsg's New and Default functions: a field whose default is not zero is never
 //     left at zero by forgetting it.
+//   - HND-5: every route says which rights it needs (routes.go). What a client may not do reaches no room below.
 //
 // # Concurrency
 //

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/controller"
 	"github.com/samsalog/samsa/internal/group"
@@ -45,6 +46,8 @@ type Deps struct {
 	// Levels are the levels of Logger, told and changed as BROKER_LOGGER configs; nil when Logger has none to change.
 	Levels *loglevel.Levels
 	NodeID int32
+	// Authorizer decides who may do what; nil: everybody may do everything.
+	Authorizer *acl.Authorizer
 	// ReadOnly refuses what would change records of topics; the Controller refuses the rest.
 	ReadOnly bool
 	// Now is the clock; nil is time.Now.
@@ -66,6 +69,12 @@ func New(d Deps) *Handler {
 	h := &Handler{deps: d}
 	h.sessions = newFetchSessionCache(d.Config().Int("max.incremental.fetch.session.cache.slots"), d.Now)
 	h.routes = h.table()
+	if d.Authorizer != nil {
+		for key, r := range h.routes {
+			r.serve = r.rights.around(h, r.serve)
+			h.routes[key] = r
+		}
+	}
 	return h
 }
 

@@ -44,7 +44,7 @@ type refusal struct {
 // tellRefusal logs whom the broker refused and for what, once per client and reason: who runs the broker is often asked
 // before who runs the client looks at its own log.
 func (h *Handler) tellRefusal(r *wire.Request, x refusal) {
-	if ordinary(x.code) {
+	if ordinary(x.code) || h.audited(x.code) {
 		return
 	}
 	name := kerr.TypedErrorForCode(x.code).Message

@@ -30,6 +30,8 @@ const (
 	ControllersVersion int16 = 15
 	// DirectoriesVersion is 3.7-IV2: replicas know their directories.
 	DirectoriesVersion int16 = 17
+	// NetworksVersion is 4.4-IV1: the host of an ACL may be a network.
+	NetworksVersion int16 = 32
 	// UnregisterVersion is 4.4-IV2: controllers can be unregistered.
 	UnregisterVersion int16 = 33
 

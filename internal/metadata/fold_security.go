@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/stored"
 )
 
@@ -14,9 +15,10 @@ func (f *fold) security(m stored.Message) bool {
 	i := &f.img
 	switch m := m.(type) {
 	case *stored.AccessControlEntryRecord:
-		i.acls = i.acls.with(m.ID, m, f.edit)
+		f.removeACL(m.ID)
+		i.acls, i.ACLs = i.acls.with(m.ID, m, f.edit), i.ACLs.With(m.ID, aclOf(m))
 	case *stored.RemoveAccessControlEntryRecord:
-		i.acls = i.acls.without(m.ID, f.edit)
+		f.removeACL(m.ID)
 	case *stored.UserScramCredentialRecord:
 		i.scram = i.scram.with(scramKey{m.Name, m.Mechanism}, m, f.edit)
 	case *stored.RemoveUserScramCredentialRecord:
@@ -31,6 +33,19 @@ func (f *fold) security(m stored.Message) bool {
 		return false
 	}
 	return true
+}
+
+func (f *fold) removeACL(id [16]byte) {
+	if old, ok := f.img.acls.get(id); ok {
+		f.img.acls, f.img.ACLs = f.img.acls.without(id, f.edit), f.img.ACLs.Without(id, aclOf(old))
+	}
+}
+
+func aclOf(m *stored.AccessControlEntryRecord) acl.Entry {
+	return acl.Entry{
+		Type: acl.ResourceType(m.ResourceType), Pattern: acl.Pattern(m.PatternType), Name: m.ResourceName,
+		Principal: m.Principal, Host: m.Host, Operation: acl.Operation(m.Operation), Permission: acl.Permission(m.PermissionType),
+	}
 }
 
 func (f *fold) quota(m *stored.ClientQuotaRecord) {

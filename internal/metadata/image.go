@@ -3,6 +3,7 @@ package metadata
 import (
 	"iter"
 
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 )
@@ -20,6 +21,8 @@ type Image struct {
 	Brokers  map[int32]*Broker
 	// Topics finds topics by name and by id.
 	Topics Topics
+	// ACLs is the index of acls.
+	ACLs acl.Set
 	// configs holds dynamic configs by resource.
 	configs pmap[ConfigResource, map[string]string]
 	// NextProducerID is the first producer id that was never handed out in a block.

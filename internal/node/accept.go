@@ -50,7 +50,7 @@ func (n *Node) accept(f *metadata.Found) error {
 		}
 	}
 	if elsewhere == 0 {
-		return nil
+		return n.acceptACLs(f.Image)
 	}
 	return fmt.Errorf("%w: %d of %d partitions have replicas on other nodes than this one, which is %d (such as %s); the others are %s",
 		ErrLargerCluster, elsewhere, total, node, example, nodes(slices.Collect(maps.Keys(others))))

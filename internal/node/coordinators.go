@@ -140,7 +140,7 @@ func (n *Node) startCoordinators() {
 		StreamsConfig:  func(id string) group.StreamsConfig { return streamsConfig(n.current(), n.store.Image(), id) },
 		ShareConfig:    func(id string) group.ShareConfig { return shareConfig(n.current(), n.store.Image(), id) },
 		Persister:      n.shareState, HighWatermark: n.highWatermark,
-		Metadata: n.store.Image, CreateInternalTopic: n.createInternalTopic,
+		Metadata: n.store.Image, CreateInternalTopic: n.createInternalTopic, Guarded: n.authorizer != nil,
 		CreateOffsetsTopic: n.createOffsetsTopic, AppendError: coordinatorError, Now: n.now, Logger: n.room("group"),
 		CommitTimeout: n.current().Duration("offsets.commit.timeout.ms"), LoadBufferBytes: n.current().Int("offsets.load.buffer.size"),
 		VerifyTxn: func(ctx context.Context, v group.TxnVerification) int16 {

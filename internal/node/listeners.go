@@ -55,7 +55,7 @@ func (n *Node) serve(context.Context) error {
 	h := handler.New(handler.Deps{
 		Config: n.current, Metadata: n.store, Controller: n.ctl, Replicas: n.replicas, Groups: n.groups, LogDirs: n.dirs,
 		Transactions: n.txns, CreateOffsetsTopic: n.createOffsetsTopic, CreateTransactionsTopic: n.createTransactionsTopic,
-		Share: n.share, ShareState: n.shareState, CreateShareStateTopic: n.createShareStateTopic,
+		Share: n.share, ShareState: n.shareState, CreateShareStateTopic: n.createShareStateTopic, Authorizer: n.authorizer,
 		Logger: n.room("handler"), Levels: &n.levels, NodeID: n.nodeID(), ReadOnly: n.readOnly,
 	})
 	n.server = wire.NewServer(wire.Options{Handler: h, Logger: n.room("wire"), Limits: n.limits(l), Gone: n.clientGone, Observe: n.requestObserver()})

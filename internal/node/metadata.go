@@ -63,7 +63,7 @@ func (n *Node) register(context.Context) error {
 	if err != nil {
 		return err
 	}
-	r := controller.Registration{IncarnationID: incarnation, LogDirs: n.dirs.DirIDs(), Features: metadata.SupportedFeatures()}
+	r := controller.Registration{IncarnationID: incarnation, LogDirs: n.dirs.DirIDs(), Features: n.features()}
 	if rack := n.layers(nil).String("broker.rack"); rack != "" {
 		r.Rack = &rack
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/scrub"
+	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/console"
 	"github.com/samsalog/samsa/internal/controller"
@@ -45,6 +46,9 @@ type Node struct {
 	dirs    *logdir.Manager
 	// opened is dirs for goroutines that look while the node comes up.
 	opened atomic.Pointer[logdir.Manager]
+
+	// authorizer is nil without authorizer.class.name.
+	authorizer *acl.Authorizer
 
 	// The controller role.
 	store *metadata.Store
@@ -81,7 +85,7 @@ type step func(context.Context) error
 
 // steps are a start, in order (NODE-1). Every node has both roles today.
 func (n *Node) steps() []step {
-	anyRole := []step{n.openConsole, n.openOverlay, n.convert, n.openDirectories}
+	anyRole := []step{n.authorize, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
 	asController := []step{n.openMetadata, n.control}
 	asBroker := []step{n.loadLogs, n.bind, n.register, n.host, n.serve}
 	return slices.Concat(anyRole, asController, asBroker)

@@ -159,6 +159,8 @@ func (n *Node) convertLogs(ctx context.Context, dirs []string) error {
 		return nil // formatted and never started
 	case err != nil:
 		return fmt.Errorf("metadata of what the partitions tell: %w", err)
+	case n.authorizer != nil && n.authorizer.Policy.AllowIfNoACL:
+		return errors.New("the ACLs are lost with the cluster metadata, so allow.everyone.if.no.acl.found=true would let everybody read everything: set it to false and read as a super user")
 	}
 	n.log.Info("the directory has no cluster metadata: it is made of what the partitions tell", "topics", len(plan.Topics))
 	for _, note := range plan.Notes {

@@ -14,10 +14,16 @@ func failure(req kmsg.Request) Reply {
 		return Reply{Close: true} // there is no other way to tell the client
 	}
 	resp := req.ResponseKind()
-	if !blame(reflect.ValueOf(resp).Elem(), reflect.ValueOf(req).Elem()) {
+	if !Blame(resp, req, kerr.UnknownServerError.Code, &kerr.UnknownServerError.Description) {
 		return Reply{Close: true}
 	}
 	return Reply{Body: resp}
+}
+
+// Blame puts an error into a response, or a part of one, and beside everything that was asked about. Both are pointers to
+// structures of kmsg. It reports whether there was a place for the error.
+func Blame(answer, asked any, code int16, text *string) bool {
+	return blame(reflect.ValueOf(answer).Elem(), reflect.ValueOf(asked).Elem(), code, text)
 }
 
 // answersTo names the lists of requests that responses answer under another name.
@@ -31,20 +37,19 @@ var answersTo = map[string][]string{
 
 // blame sets the error code of a structure and of what its lists hold: an element for each in the list of the same name
 // that was asked for. It reports whether there was a place for an error.
-func blame(out, in reflect.Value) (told bool) {
+func blame(out, in reflect.Value, code int16, text *string) (told bool) {
 	for i := range out.NumField() {
 		name, f := out.Type().Field(i).Name, out.Field(i)
 		switch {
 		case name == "ErrorCode":
-			f.SetInt(int64(kerr.UnknownServerError.Code))
+			f.SetInt(int64(code))
 			told = true
 		case name == "ErrorMessage" && f.Kind() == reflect.Pointer:
-			text := kerr.UnknownServerError.Description
-			f.Set(reflect.ValueOf(&text))
+			f.Set(reflect.ValueOf(text))
 		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
 			for _, name := range append([]string{name}, answersTo[name]...) {
 				if asked := in.FieldByName(name); asked.IsValid() && asked.Kind() == reflect.Slice {
-					told = blameEach(f, asked) || told
+					told = BlameEach(f, asked, code, text) || told
 				}
 			}
 		}
@@ -52,9 +57,9 @@ func blame(out, in reflect.Value) (told bool) {
 	return told
 }
 
-// blameEach makes an element of a response's list for each element of a request's: either has what tells it from the
+// BlameEach makes an element of a response's list for each element of a request's: either has what tells it from the
 // others, a name or an id, in a field of the same name, or is nothing but that. Lists without errors stay empty.
-func blameEach(list, asked reflect.Value) (told bool) {
+func BlameEach(list, asked reflect.Value, code int16, text *string) (told bool) {
 	for i := range asked.Len() {
 		from := asked.Index(i)
 		to := reflect.New(list.Type().Elem()).Elem()
@@ -67,7 +72,7 @@ func blameEach(list, asked reflect.Value) (told bool) {
 		} else {
 			copyNames(to, from)
 		}
-		if blame(to, from) {
+		if blame(to, from, code, text) {
 			told = true
 			list.Set(reflect.Append(list, to))
 		}
@@ -75,11 +80,17 @@ func blameEach(list, asked reflect.Value) (told bool) {
 	return told
 }
 
-// copyNames copies the fields that both structures have.
+// copyNames copies the fields that tell an element from others.
 func copyNames(to, from reflect.Value) {
 	for i := range to.NumField() {
-		f, g := to.Field(i), from.FieldByName(to.Type().Field(i).Name)
-		if g.IsValid() && g.Type() == f.Type() && f.Kind() != reflect.Struct && f.Kind() != reflect.Slice {
+		var g reflect.Value
+		switch name := to.Type().Field(i).Name; name {
+		case "Topic", "TopicID", "Partition", "Group", "GroupID", "MemberID", "InstanceID", "TransactionalID", "ProducerID", "ResourceType", "ResourceName":
+			g = from.FieldByName(name)
+		case "User":
+			g = from.FieldByName("Name")
+		}
+		if f := to.Field(i); g.IsValid() && g.Type() == f.Type() {
 			f.Set(g)
 		}
 	}

@@ -21,7 +21,7 @@ func TestKeptByKafka(t *testing.T) {
 	t.Parallel()
 	mem := vfs.NewMem()
 	testarchive.Unpack(t, mem, "../../internal/adopt/testdata/kafka-4.4.0-security.tar.zst", "/data")
-	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{"/data"}, Listen: "127.0.0.1:0", FS: mem})
+	b, err := samsa.Start(t.Context(), samsa.Config{Dirs: []string{"/data"}, Listen: "127.0.0.1:0", FS: mem, Properties: map[string]string{"authorizer.class.name": ""}})
 	if err != nil {
 		t.Fatal(err)
 	}

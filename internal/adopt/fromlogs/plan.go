@@ -259,6 +259,8 @@ func (p *Plan) tell() {
 		p.note("ZooKeeper's files in %s were read; ACLs, delegation tokens and topics of which no partition is here are not taken from them", strings.Join(p.ZooKeeper, ", "))
 	} else if slices.ContainsFunc(p.Directories, func(d Directory) bool { return d.Era == "zookeeper" }) {
 		p.note("what only ZooKeeper knew is not in the directories and is lost: ACLs, SCRAM users, quotas, and settings of topics that leave no trace in their logs; set them again, or name ZooKeeper's own files with --zookeeper DIR")
+	} else {
+		p.note("what only the metadata log knew is lost: ACLs, SCRAM users, quotas and delegation tokens; if the cluster had them, set them again before others can connect")
 	}
 	for _, d := range p.Directories {
 		for _, path := range d.Aside {

@@ -225,7 +225,7 @@ func matching(v View, expression string) []string {
 	}
 	var out []string
 	for t := range v.Topics.All() {
-		if re.MatchString(t.Name) {
+		if re.MatchString(t.Name) && (v.Hidden == nil || !v.Hidden(expression, t.Name)) {
 			out = append(out, t.Name)
 		}
 	}

@@ -22,6 +22,8 @@ type View struct {
 	Rack func(broker int32) *string
 	// Version is the offset of the metadata.
 	Version int64
+	// Hidden reports whether a regular expression must pass a topic over; nil: none must.
+	Hidden func(expression, topic string) bool
 }
 
 // Topic is the topic of a name; nil when it does not exist.

@@ -1,0 +1,69 @@
+package acl
+
+import (
+	"encoding/binary"
+	"net/netip"
+	"strconv"
+	"strings"
+)
+
+// Who is a principal, such as User:alice, at an address.
+type Who struct {
+	principal string
+	ip        netip.Addr
+	host      string
+}
+
+// NewWho returns the principal at ip. Without a valid address, only ACLs for every host count.
+func NewWho(principal string, ip netip.Addr) Who {
+	ip = ip.Unmap().WithZone("")
+	return Who{principal, ip, hostText(ip)}
+}
+
+// hostText writes an address as Java does, for Kafka compares texts: ::1 is 0:0:0:0:0:0:0:1.
+func hostText(ip netip.Addr) string {
+	switch {
+	case !ip.IsValid():
+		return Wildcard
+	case ip.Is4():
+		return ip.String()
+	}
+	bytes, groups := ip.As16(), make([]string, 8)
+	for i := range groups {
+		groups[i] = strconv.FormatUint(uint64(binary.BigEndian.Uint16(bytes[2*i:])), 16)
+	}
+	return strings.Join(groups, ":")
+}
+
+// comesFrom reports whether the host of r is that of w.
+func (w *Who) comesFrom(r *Rule) bool {
+	return r.Host == Wildcard || r.Host == w.host || r.network.Contains(w.ip)
+}
+
+// ForNetwork reports whether the host is meant as a network (KIP-1276).
+func (e Entry) ForNetwork() bool { return strings.Contains(e.Host, "/") }
+
+// parseNetwork returns an invalid Prefix, which contains nothing, for a host that is no network.
+func parseNetwork(host string) netip.Prefix {
+	address, bits, ok := strings.Cut(host, "/")
+	if !ok {
+		return netip.Prefix{}
+	}
+	parts := strings.Split(address, ".")
+	for i := range parts {
+		parts[i] = unpadded(parts[i])
+	}
+	network, err := netip.ParsePrefix(strings.Join(parts, ".") + "/" + unpadded(bits))
+	if err != nil || network.Addr().Is4In6() {
+		return netip.Prefix{}
+	}
+	return network
+}
+
+// unpadded drops the leading zeros of a number, which Kafka takes and netip does not.
+func unpadded(s string) string {
+	if n, err := strconv.ParseUint(s, 10, 8); err == nil && len(s) <= 3 {
+		return strconv.FormatUint(n, 10)
+	}
+	return s
+}
