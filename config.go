@@ -15,8 +15,9 @@ type Config struct {
 	// Dirs are the log directories. They are created and formatted if they are empty. Required unless
 	// Properties has log.dirs or log.dir.
 	Dirs []string
-	// Listen is the host:port of a plaintext listener; port 0 takes a free one, see Broker.Addr.
-	// Empty: the listeners of Properties, else DefaultListen. It takes the place of those that Properties has for clients.
+	// Listen is the host:port of the listener; port 0 takes a free one, see Broker.Addr.
+	// Empty: the listeners of Properties, else DefaultListen. It takes the place of those that Properties has for clients,
+	// with the name and protocol of the inter-broker one; without any, it is plaintext.
 	Listen string
 	// Properties are Kafka's broker settings by their names in server.properties. Dirs and Listen win
 	// over log.dirs and listeners.

@@ -17,8 +17,8 @@ func Refuse(given map[string]Given) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		g, d := given[name], (*Static)(nil).definitionOf(name)
-		if d == nil {
-			continue // Load warns
+		if d == nil || strings.Contains(g.Value, "${") {
+			continue // Load warns, or asks a provider
 		}
 		if _, err := d.Parse(g.Value); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", g.Where, advised(named(err, name), d, g.Value)))

@@ -148,9 +148,13 @@ func unsupported(l Layers) error {
 	refuse(l.String("client.quota.callback.class") != "", "client.quota.callback.class", "quota callbacks are Java classes")
 	refuse(l.shown("principal.builder.class") != *BrokerKeys().Lookup("principal.builder.class").Default, "principal.builder.class", "principals are made by a Java class")
 	refuse(l.Bool("remote.log.storage.system.enable"), "remote.log.storage.system.enable", "there is no tiered storage")
-	refuse(len(l.List("config.providers")) > 0, "config.providers", "write the values themselves, or give them in the environment")
 	if roles := l.List("process.roles"); l.IsSet("process.roles") {
 		refuse(!slices.Contains(roles, "broker") || !slices.Contains(roles, "controller"), "process.roles", "a node is broker and controller in one")
+	}
+	for name, v := range l.Static.values {
+		if key, _ := listenerKey(name); key == "principal.builder.class" && v.Text != *BrokerKeys().Lookup(key).Default {
+			errs = append(errs, fmt.Errorf("%s=%s is not supported yet: principals are made by a Java class", name, v.Text))
+		}
 	}
 	for _, v := range l.List("controller.quorum.voters") {
 		id, _, _ := strings.Cut(v, "@")

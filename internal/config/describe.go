@@ -62,6 +62,9 @@ func (l Layers) custom() []string {
 // brokerEntry describes one broker key; d is nil for an unknown name, whose value is a secret for all we know.
 func (l Layers) brokerEntry(name string, d *Definition) Entry {
 	e := Entry{Name: name, Source: SourceDefault, ReadOnly: true, Sensitive: true}
+	if _, ok := bearerKey(name); ok {
+		d = nil
+	}
 	if d != nil {
 		e.ReadOnly, e.Sensitive, e.Type, e.Doc = d.ReadOnly || d.Name != name, d.Sensitive, d.Type, d.Doc
 	}

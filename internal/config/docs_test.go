@@ -128,6 +128,9 @@ func (u *usage) literal(arg ast.Expr) {
 var methodKeys = map[string][]string{
 	"Listeners": {"listeners", "advertised.listeners", "listener.security.protocol.map", "controller.listener.names",
 		"inter.broker.listener.name", "security.inter.broker.protocol"},
+	"OfListener": {"config.providers", "ssl.allow.dn.changes", "ssl.allow.san.changes", "ssl.cipher.suites", "ssl.client.auth", "ssl.enabled.protocols",
+		"ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type",
+		"ssl.principal.mapping.rules", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type"},
 	"LogDirs":                   {"log.dirs", "log.dir"},
 	"ConnectionsPerIPOverrides": {"max.connections.per.ip.overrides"},
 }

@@ -13,12 +13,15 @@ const environmentPrefix = "SAMSA_"
 func FromEnvironment(environ []string) (given []Given, warnings []Warning) {
 	for _, e := range environ {
 		variable, value, _ := strings.Cut(e, "=")
+		if variable == "KAFKA_OPTS" {
+			given = append(fromJavaOptions(value), given...) // our own variables win
+		}
 		rest, ok := strings.CutPrefix(variable, environmentPrefix)
 		if !ok || notASetting(rest, value) {
 			continue
 		}
 		name := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(rest))
-		if (*Static)(nil).definitionOf(name) != nil || authorizerKey(name) {
+		if (*Static)(nil).definitionOf(name) != nil || authorizerKey(name) || strings.HasPrefix(name, providerPrefix) {
 			given = append(given, Given{Name: name, Value: value, Where: variable + " in the environment"})
 			continue
 		}
@@ -29,6 +32,18 @@ func FromEnvironment(environ []string) (given []Given, warnings []Warning) {
 		warnings = append(warnings, Warning{Key: variable, Text: text})
 	}
 	return given, warnings
+}
+
+// fromJavaOptions finds the files that Kafka's JVM is told of.
+func fromJavaOptions(options string) (given []Given) {
+	settings := map[string]string{"-Djava.security.auth.login.config": "samsa.jaas.file", "-Djava.security.krb5.conf": "samsa.krb5.file"}
+	for option := range strings.FieldsSeq(options) {
+		if property, file, _ := strings.Cut(option, "="); settings[property] != "" {
+			file = strings.TrimPrefix(strings.TrimPrefix(file, "="), "file:") // == is Java's "this one alone"
+			given = append(given, Given{Name: settings[property], Value: file, Where: "KAFKA_OPTS in the environment"})
+		}
+	}
+	return given
 }
 
 // notASetting tells which variables are somebody else's: the address that the other commands talk to, and what Kubernetes

@@ -38,8 +38,10 @@ func ListenAt(props map[string]string, address string) {
 		return
 	}
 	name := "PLAINTEXT"
-	if i := slices.IndexFunc(old.Bind, func(e Endpoint) bool { return e.Name == old.InterBroker && e.Protocol == "PLAINTEXT" }); i >= 0 {
+	if i := slices.IndexFunc(old.Bind, func(e Endpoint) bool { return e.Name == old.InterBroker }); i >= 0 {
 		name = old.Bind[i].Name
+	} else if i := slices.IndexFunc(old.Bind, func(e Endpoint) bool { return e.Protocol != "PLAINTEXT" }); i >= 0 {
+		name = old.Bind[i].Name // another address must not take the guard away
 	}
 	list := []string{name + "://" + address}
 	for _, e := range old.Controller {

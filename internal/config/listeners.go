@@ -79,7 +79,8 @@ func (l Layers) Listeners(hostname string) (Listeners, error) {
 			out.Advertised[i].Host = hostname
 		}
 	}
-	return out, errors.Join(l.checkListeners(&out, all, controllers, protocols), plaintextOnly(all))
+	err = l.checkListeners(&out, all, controllers, protocols)
+	return out, err
 }
 
 // checkListeners tests the lists against each other and finds the inter-broker listener.
@@ -140,16 +141,6 @@ func (l Layers) protocolMap() (map[string]string, error) {
 }
 
 var securityProtocols = []string{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}
-
-// plaintextOnly refuses listeners that would need TLS or SASL: to serve them in the clear would be worse.
-func plaintextOnly(all []Endpoint) error {
-	for _, e := range all {
-		if e.Protocol != "PLAINTEXT" {
-			return fmt.Errorf("listeners: %s uses %s, which is not supported yet; only PLAINTEXT is", e, e.Protocol)
-		}
-	}
-	return nil
-}
 
 func parseEndpoints(key string, list []string, protocols map[string]string) ([]Endpoint, error) {
 	var out []Endpoint

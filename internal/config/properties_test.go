@@ -140,7 +140,7 @@ func TestListenAt(t *testing.T) {
 		{docker, ":5000", "INSIDE://:5000", "INSIDE://kafka:5000"},
 		{"advertised.listeners=PLAINTEXT://kafka.example:9092", ":19092", "PLAINTEXT://:19092", "PLAINTEXT://kafka.example:9092"},
 		{"listeners=PLAINTEXT://:9092 advertised.listeners=PLAINTEXT://proxy:80", ":19092", "PLAINTEXT://:19092", "PLAINTEXT://proxy:80"},
-		{"listeners=SSL://:9093", "[::1]:1", "PLAINTEXT://[::1]:1", "PLAINTEXT://[::1]:1"},
+		{"listeners=SSL://:9093 inter.broker.listener.name=SSL", "[::1]:1", "SSL://[::1]:1", "SSL://[::1]:1"},
 		{"listeners=nonsense", ":1", "PLAINTEXT://:1", "PLAINTEXT://me:1"},
 	} {
 		props := map[string]string{}

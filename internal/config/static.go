@@ -13,7 +13,8 @@ type Static struct {
 	// props holds every given text by name, unknown names included, for they are described too (CFG-4).
 	props map[string]string
 	// values holds the parsed values of the known names, those behind a listener prefix included.
-	values map[string]Value
+	values    map[string]Value
+	providers providers
 }
 
 // Warning is something a person should hear about one key; the broker starts all the same.
@@ -29,12 +30,18 @@ func Load(props map[string]string) (*Static, []Warning, error) {
 	if s.props == nil {
 		s.props = map[string]string{}
 	}
+	if err := s.provide(); err != nil {
+		return nil, nil, err
+	}
 	sameNodeID(s.props)
 	warnings := oddFolders(s.props)
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(s.props)) {
 		if authorizerKey(name) {
 			warnings = append(warnings, s.authorizerWarnings(name)...)
+			continue
+		}
+		if strings.HasPrefix(name, providerPrefix) {
 			continue
 		}
 		d := s.definition(name)
@@ -56,13 +63,16 @@ func Load(props map[string]string) (*Static, []Warning, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, warnings, err
 	}
-	return s, warnings, nil
+	return s, append(warnings, unheeded(Layers{Static: s})...), nil
 }
 
 // definition returns what is known of name, which may carry a listener prefix.
 func (s *Static) definition(name string) *Definition {
 	if d := BrokerKeys().Lookup(name); d != nil {
 		return d
+	}
+	if base, ok := bearerKey(name); ok {
+		return BrokerKeys().Lookup(base)
 	}
 	if base, ok := listenerKey(name); ok {
 		return BrokerKeys().Lookup(base)

@@ -16,6 +16,7 @@ type metrics struct {
 	online, dirSize, dirTotal, dirUsable, dirLogs           *prometheus.Desc
 	topicSize, topicPartitions, topicHeld                   *prometheus.Desc
 	requests, connections, accepted, refused, invalid       *prometheus.Desc
+	logins                                                  *prometheus.Desc
 	coordinators                                            coordinatorMetrics
 	share                                                   shareMetrics
 	scrub                                                   scrubMetrics
@@ -50,6 +51,7 @@ func newMetrics(n Node) *metrics {
 		accepted:        desc("connections_accepted_total", "Connections that were served."),
 		refused:         desc("connections_refused_total", "Connections that were ended because their address had too many."),
 		invalid:         desc("connections_invalid_total", "Connections that were ended for what they sent."),
+		logins:          desc("logins_total", "TLS handshakes and SASL logins, renewals and ends of sessions.", "listener", "result"),
 		openFiles:       desc("log_files_open", "Files of logs that are open."),
 		maxOpenFiles:    desc("log_files_open_max", "How many files of logs are kept open at most."),
 		taskRuns:        desc("task_runs_total", "Runs of a background task.", "task"),
@@ -98,6 +100,9 @@ func (m *metrics) collect(out sink, c Counts) {
 	out.counter(m.accepted, float64(c.Accepted))
 	out.counter(m.refused, float64(c.Refused))
 	out.counter(m.invalid, float64(c.Invalid))
+	for _, l := range c.Logins {
+		out.counter(m.logins, float64(l.Count), l.Listener, l.Result)
+	}
 	m.coordinators.collect(out, c)
 	m.share.collect(out, c.Share)
 	m.scrub.collect(out, c.Scrub)

@@ -48,6 +48,7 @@ type Counts struct {
 	Dirs     []DirCounts
 	Topics   []TopicCounts
 	Requests []RequestCount
+	Logins   []LoginCount
 	// Connections are those open now; the others count since the start.
 	Connections                int64
 	Accepted, Refused, Invalid uint64
@@ -80,6 +81,12 @@ type TopicCounts struct {
 	LogSize    int64
 	// Held is in how many of them a timestamp in the future holds up retention.
 	Held int
+}
+
+// LoginCount is how often logins at a listener had a result.
+type LoginCount struct {
+	Listener, Result string
+	Count            uint64
 }
 
 // RequestCount is how often an API was asked at one version.

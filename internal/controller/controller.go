@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"io"
 	"log/slog"
+	"time"
 
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
@@ -24,6 +25,8 @@ type Options struct {
 	ReadOnly bool
 	// Rand is where topic ids and incarnation ids come from; nil: crypto/rand.
 	Rand io.Reader
+	// Now is the clock of delegation tokens; nil: time.Now.
+	Now func() time.Time
 	// Logger hears what a person should know; nil: nobody does.
 	Logger *slog.Logger
 }
@@ -37,6 +40,9 @@ type Controller struct {
 func New(o Options) *Controller {
 	if o.Rand == nil {
 		o.Rand = rand.Reader
+	}
+	if o.Now == nil {
+		o.Now = time.Now
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)

@@ -9,8 +9,8 @@ import (
 	"github.com/samsalog/samsa/internal/wire"
 )
 
-// saslHandshake answers what Apache Kafka answers on a PLAINTEXT listener: there is nothing to authenticate. The API is
-// listed there all the same, and clients guess the version of a broker by what it lists.
+// saslHandshake answers after a login, or where there is none: wire has the logins. The API is
+// listed on every listener, and clients guess the version of a broker by what it lists.
 func (h *Handler) saslHandshake(context.Context, *wire.Request) wire.Reply {
 	resp := kmsg.NewPtrSASLHandshakeResponse()
 	resp.ErrorCode = kerr.IllegalSaslState.Code

@@ -80,6 +80,12 @@ func (h *Handler) edit(kind int8, name string, change editor, validateOnly bool)
 	if err := judge(l, r, current, next); err != nil {
 		return err
 	}
+	if kind == metadata.BrokerResource && name != "" && h.deps.CheckConfig != nil {
+		l.Broker = next
+		if err := h.deps.CheckConfig(l); err != nil {
+			return faultf(kerr.InvalidRequest, "%s", err)
+		}
+	}
 	if kind == metadata.TopicResource && image.Topics.ByName(name) == nil {
 		return faultf(kerr.UnknownTopicOrPartition, "there is no topic %s", name)
 	}

@@ -27,6 +27,8 @@ type Deps struct {
 	Controller *controller.Controller
 	Replicas   *replica.Manager
 	Groups     *group.Service
+	// CheckConfig refuses settings of this broker that it could not put in force; nil refuses none.
+	CheckConfig func(config.Layers) error
 	// Share hands records out to share groups.
 	Share *share.Manager
 	// LogDirs are the node's log directories with what they hold.

@@ -16,6 +16,7 @@ type mappingRule struct {
 	pattern     *pattern // nil for DEFAULT
 	replacement []piece
 	recase      func(string) string // may be nil
+	once        bool                // replaces only the first match
 }
 
 // piece is a part of a replacement: text, or else what a group matched.
@@ -136,6 +137,9 @@ func (rule mappingRule) replace(subject string) (string, error) {
 		}
 		if count++; count > maxMatches || len(name) > math.MaxInt16 {
 			return "", fmt.Errorf("one of ssl.principal.mapping.rules matches %.200q too often, or makes too long a name of it", subject)
+		}
+		if rule.once {
+			break
 		}
 	}
 	name = append(name, subject[done:]...)

@@ -2,6 +2,8 @@ package metadata
 
 import (
 	"cmp"
+	"crypto/hmac"
+	"crypto/sha512"
 	"iter"
 	"maps"
 	"slices"
@@ -90,6 +92,19 @@ func (i *Image) AccessControlEntries() iter.Seq[*stored.AccessControlEntryRecord
 // DelegationTokens yields all delegation tokens, by id. They must not be changed; what authenticates with them is in no record.
 func (i *Image) DelegationTokens() iter.Seq[*stored.DelegationTokenRecord] {
 	return slices.Values(inOrder(i.tokens))
+}
+
+// DelegationToken returns the token with an id, nil when there is none.
+func (i *Image) DelegationToken(id string) *stored.DelegationTokenRecord {
+	t, _ := i.tokens.get(id)
+	return t
+}
+
+// TokenHMAC is what the holder of a delegation token shows; secret is delegation.token.secret.key.
+func TokenHMAC(secret, id string) []byte {
+	h := hmac.New(sha512.New, []byte(secret))
+	h.Write([]byte(id))
+	return h.Sum(nil)
 }
 
 // ControllerRegistered reports whether a controller has registered under an id.

@@ -23,21 +23,25 @@ func (n *Node) bind(ctx context.Context) error {
 		return err
 	}
 	var lc net.ListenConfig
-	for _, e := range ls.Bind {
+	for _, d := range n.doors {
+		e := d.Endpoint
 		l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
 		if err != nil {
 			return fmt.Errorf("listener %s: %w", e, err)
 		}
 		n.undos = append(n.undos, func() { _ = l.Close() })
 		n.bound = append(n.bound, l)
-		n.listeners = append(n.listeners, advertised(ls, e, l))
+		n.listeners = append(n.listeners, advertised(ls, d, l))
 	}
 	return nil
 }
 
 // advertised is a listener as clients see it; where the system chose the port, that port.
-func advertised(ls config.Listeners, bind config.Endpoint, l net.Listener) *wire.Listener {
-	at := &wire.Listener{Name: bind.Name, AdvertisedHost: bind.Host, AdvertisedPort: bind.Port}
+func advertised(ls config.Listeners, bind door, l net.Listener) *wire.Listener {
+	at := &wire.Listener{Name: bind.Name, AdvertisedHost: bind.Host, AdvertisedPort: bind.Port, SASL: bind.logins}
+	if bind.keys != nil {
+		at.Keys = bind.keys
+	}
 	for _, a := range ls.Advertised {
 		if a.Name == bind.Name {
 			at.AdvertisedHost, at.AdvertisedPort = a.Host, a.Port
@@ -53,7 +57,7 @@ func advertised(ls config.Listeners, bind config.Endpoint, l net.Listener) *wire
 func (n *Node) serve(context.Context) error {
 	l := n.current()
 	h := handler.New(handler.Deps{
-		Config: n.current, Metadata: n.store, Controller: n.ctl, Replicas: n.replicas, Groups: n.groups, LogDirs: n.dirs,
+		Config: n.current, CheckConfig: n.checkKeys, Metadata: n.store, Controller: n.ctl, Replicas: n.replicas, Groups: n.groups, LogDirs: n.dirs,
 		Transactions: n.txns, CreateOffsetsTopic: n.createOffsetsTopic, CreateTransactionsTopic: n.createTransactionsTopic,
 		Share: n.share, ShareState: n.shareState, CreateShareStateTopic: n.createShareStateTopic, Authorizer: n.authorizer,
 		Logger: n.room("handler"), Levels: &n.levels, NodeID: n.nodeID(), ReadOnly: n.readOnly,
@@ -78,7 +82,15 @@ func (n *Node) limits(l config.Layers) wire.Limits {
 		MaxConnections: min(l.Int("max.connections"), n.descriptors().connections), MaxConnectionsPerIP: l.Int("max.connections.per.ip"), PerIP: l.ConnectionsPerIPOverrides(),
 		QueuedBytes:     l.Int64("queued.max.request.bytes"),
 		SendBufferBytes: socketBuffer(l, "socket.send.buffer.bytes"), ReceiveBufferBytes: socketBuffer(l, "socket.receive.buffer.bytes"),
+		LoginTimeout: l.Duration("samsa.login.timeout.ms"), FailedLoginDelay: l.Duration("connection.failed.authentication.delay.ms"),
+		MaxStrangers: n.maxStrangers(l),
 	}
+}
+
+// maxStrangers leaves half of all connections to users, but lets a few log in at once.
+func (n *Node) maxStrangers(l config.Layers) int {
+	const few = 8
+	return min(l.Int("samsa.login.max.connections"), max(min(l.Int("max.connections"), n.descriptors().connections)/2, few))
 }
 
 // socketBuffer is a socket buffer in bytes, 0 to leave it to the system: a buffer that was set does not grow, and one of

@@ -52,7 +52,7 @@ func (n *Node) openMetadata(context.Context) error {
 // control makes the controller, which decides on the metadata.
 func (n *Node) control(context.Context) error {
 	n.ctl = controller.New(controller.Options{
-		Store: n.store, NodeID: n.nodeID(), Config: n.controllerConfig(), Rand: rand.Reader, Logger: n.room("controller"), ReadOnly: n.readOnly,
+		Store: n.store, NodeID: n.nodeID(), Config: n.controllerConfig(), Rand: rand.Reader, Now: n.now, Logger: n.room("controller"), ReadOnly: n.readOnly,
 	})
 	return nil
 }
@@ -67,8 +67,8 @@ func (n *Node) register(context.Context) error {
 	if rack := n.layers(nil).String("broker.rack"); rack != "" {
 		r.Rack = &rack
 	}
-	for _, l := range n.listeners {
-		r.Endpoints = append(r.Endpoints, metadata.Endpoint{Name: l.Name, Host: l.AdvertisedHost, Port: uint16(l.AdvertisedPort)})
+	for i, l := range n.listeners {
+		r.Endpoints = append(r.Endpoints, metadata.Endpoint{Name: l.Name, Host: l.AdvertisedHost, Port: uint16(l.AdvertisedPort), SecurityProtocol: n.doors[i].ProtocolID()})
 	}
 	epoch, err := n.ctl.Register(r)
 	if err != nil {

@@ -108,6 +108,7 @@ func (v view) Counts() console.Counts {
 	v.countCoordinators(&c)
 	c.Share = v.countShares()
 	c.Scrub = v.countScrub()
+	c.Logins = v.countLogins()
 	for _, t := range v.dirs.Tasks() {
 		c.Tasks = append(c.Tasks, console.TaskCounts{Name: t.Name, Runs: t.Runs, Failures: t.Failures, LastRun: t.LastRun})
 	}

@@ -64,7 +64,8 @@ type Node struct {
 	scrub      *scrub.Scrubber // nil when it is turned off
 	server     *wire.Server
 	bound      []net.Listener
-	// listeners describes bound, one for one.
+	// listeners and doors describe bound, one for one.
+	doors     []door
 	listeners []*wire.Listener
 	// epoch is the broker epoch of this registration; -1 before it.
 	epoch atomic.Int64
@@ -85,9 +86,9 @@ type step func(context.Context) error
 
 // steps are a start, in order (NODE-1). Every node has both roles today.
 func (n *Node) steps() []step {
-	anyRole := []step{n.authorize, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
+	anyRole := []step{n.authorize, n.openDoors, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
 	asController := []step{n.openMetadata, n.control}
-	asBroker := []step{n.loadLogs, n.bind, n.register, n.host, n.serve}
+	asBroker := []step{n.loadLogs, n.alterDoors, n.bind, n.register, n.host, n.serve, n.sweepTokens}
 	return slices.Concat(anyRole, asController, asBroker)
 }
 

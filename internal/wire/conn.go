@@ -17,7 +17,8 @@ import (
 // conn is one connection. All fields belong to its goroutine, except where said.
 type conn struct {
 	s        *Server
-	nc       net.Conn // its deadlines and Close are used by other goroutines too
+	raw      net.Conn // the socket; its deadlines and Close are used by other goroutines too
+	nc       net.Conn // raw, or TLS over it
 	listener *Listener
 	client   Client
 	ip       string // the address alone, for limits and log lines
@@ -35,7 +36,10 @@ type conn struct {
 	underWay []*overlapping
 	slow     atomic.Int32
 	// broken is set by one of them that ends the connection.
-	broken atomic.Bool
+	broken  atomic.Bool
+	session session
+	// dismissed is set, by any goroutine, when a login is cut short.
+	dismissed atomic.Pointer[denial]
 }
 
 func newConn(s *Server, nc net.Conn, info *Listener) *conn {
@@ -44,7 +48,7 @@ func newConn(s *Server, nc net.Conn, info *Listener) *conn {
 	if err != nil {
 		ip = addr
 	}
-	c := &conn{s: s, nc: nc, listener: info, ip: ip}
+	c := &conn{s: s, raw: nc, nc: nc, listener: info, ip: ip}
 	c.client = Client{Host: "/" + ip, Addr: addr, Principal: Anonymous}
 	c.client.IP, _ = netip.ParseAddr(ip) // a pipe has none
 	c.loopback = c.client.IP.IsLoopback()
@@ -75,13 +79,16 @@ func (c *conn) serve() {
 	defer c.contain(&c.clientID)
 	defer c.drain(0)
 	c.tune()
+	if !c.greet() {
+		return
+	}
 	for {
 		frame, err := c.in.next()
 		if err != nil {
 			c.ended(err)
 			return
 		}
-		if !c.one(frame, time.Now()) || c.s.base.Err() != nil || c.broken.Load() {
+		if !c.inSession(frame, time.Now()) || c.s.base.Err() != nil || c.broken.Load() {
 			return
 		}
 	}
@@ -101,8 +108,8 @@ func (c *conn) close() {
 
 // wake interrupts a read, so that the connection's goroutine sees that the server stops, and bounds a write.
 func (c *conn) wake() {
-	c.nc.SetReadDeadline(past)
-	c.nc.SetWriteDeadline(time.Now().Add(lastWrite))
+	_ = c.raw.SetReadDeadline(past) // it may be closed already
+	_ = c.raw.SetWriteDeadline(time.Now().Add(lastWrite))
 }
 
 // lastWrite is how long a server that stops waits for a client to take a reply: one that is paused never does.
@@ -123,7 +130,7 @@ func (c *conn) ended(err error) {
 
 func (c *conn) debug(msg string) {
 	if c.s.o.Logger != nil {
-		c.s.o.Logger.Debug(msg, "client", c.client.Addr, "listener", c.listener.Name, "client_id", c.clientID)
+		c.s.o.Logger.Debug(msg, "client", c.client.Addr, "listener", c.listener.Name, "client_id", clip(c.clientID))
 	}
 }
 
@@ -132,7 +139,7 @@ func (c *conn) refuse(kind, msg string, attrs ...any) {
 	c.s.stats.invalid.Add(1)
 	attrs = append([]any{"client", c.client.Addr, "listener", c.listener.Name}, attrs...)
 	if c.client.SoftwareName != "" {
-		attrs = append(attrs, "software", c.client.SoftwareName+" "+c.client.SoftwareVersion)
+		attrs = append(attrs, "software", clip(c.client.SoftwareName+" "+c.client.SoftwareVersion))
 	}
 	c.s.peers.about(c.ip, kind, msg, attrs...)
 }

@@ -2,7 +2,7 @@
 //
 // # What it owns
 //
-// Listeners' accept loops, connections, frames, request headers, the check and decoding of bodies (with kmsg),
+// Listeners' accept loops, connections, TLS handshakes, the requests of logins, frames, request headers, the check and decoding of bodies (with kmsg),
 // the order of replies, and the sending of file regions. It knows neither topics nor logs: what a request means is
 // the Handler's affair.
 //
@@ -29,6 +29,8 @@
 //     its connection, with one log line that names client and API.
 //   - WIRE-8: no string that reaches the Handler is longer than 32767 bytes, whichever field it stands in, also after bad
 //     text was replaced.
+//   - WIRE-9: until a client has passed TLS and SASL, the Handler hears only its ApiVersions. Such strangers have limits of
+//     their own on time, number and memory, which a newcomer always gets past (door.go, strangers.go).
 //
 // # Concurrency
 //

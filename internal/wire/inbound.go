@@ -52,6 +52,8 @@ type inbound struct {
 	reserved int64
 	// err is why no more bytes will come.
 	err error
+	// loggingIn frames are small, may lack a header, and take nothing of the budget that users wait for.
+	loggingIn bool
 }
 
 // next returns the next frame without its size. Pending replies are flushed before it blocks. io.EOF means that the
@@ -81,6 +83,10 @@ func (in *inbound) next() ([]byte, error) {
 
 // reserve waits until the budget has room for a frame of n bytes. Small ones never wait, so that heartbeats get through.
 func (in *inbound) reserve(n int) error {
+	if in.loggingIn {
+		in.c.s.strangers.charge(in.c, n)
+		return nil
+	}
 	if in.c.s.queued == nil || in.reserved > 0 || n <= firstBufferBytes {
 		return nil
 	}
@@ -105,7 +111,11 @@ func (in *inbound) buffered() (frame []byte, need int, err error) {
 		return nil, sizeBytes, nil
 	}
 	size := int32(binary.BigEndian.Uint32(in.buf.b[in.r:]))
-	if limit := in.c.s.o.Limits.MaxRequestBytes; size < fixedHeaderBytes || int(size) > limit {
+	least, limit := int32(fixedHeaderBytes), in.c.s.o.Limits.MaxRequestBytes
+	if in.loggingIn {
+		least, limit = 0, in.c.listener.SASL.MaxFrameBytes
+	}
+	if size < least || int(size) > limit {
 		return nil, 0, &frameSizeError{size, limit}
 	}
 	need = sizeBytes + int(size)

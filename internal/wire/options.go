@@ -51,6 +51,11 @@ type Limits struct {
 	// SendBufferBytes and ReceiveBufferBytes set the socket buffers (socket.send.buffer.bytes,
 	// socket.receive.buffer.bytes); 0 or negative leaves them to the system.
 	SendBufferBytes, ReceiveBufferBytes int
+	// LoginTimeout bounds the TLS handshake and the login together, MaxStrangers how many connections are at them. 0: no limit.
+	LoginTimeout time.Duration
+	MaxStrangers int
+	// FailedLoginDelay holds a refusal back (connection.failed.authentication.delay.ms).
+	FailedLoginDelay time.Duration
 }
 
 // RegionMode is how the regions of a reply reach the socket.

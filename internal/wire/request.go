@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/login"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -17,6 +18,10 @@ type Listener struct {
 	// AdvertisedHost and AdvertisedPort are what Metadata and FindCoordinator tell clients of this listener.
 	AdvertisedHost string
 	AdvertisedPort int32
+	// Keys is nil without TLS, SASL without logins.
+	Keys   Keys
+	SASL   *login.Listener
+	Logins Logins
 }
 
 // Client is what is known of the peer of a connection.

@@ -17,6 +17,8 @@ type Server struct {
 	pools   buffers
 	stats   stats
 	peers   complaints
+
+	strangers strangers
 	// slots holds one token per open connection when max.connections is set; nil otherwise.
 	slots chan struct{}
 	// queued is the budget of Limits.QueuedBytes; nil without one.
@@ -196,6 +198,9 @@ func (s *Server) dropListener(l net.Listener) {
 	delete(s.mu.listeners, l)
 }
 
+// Stopping is closed when Shutdown begins.
+func (s *Server) Stopping() <-chan struct{} { return s.base.Done() }
+
 // Shutdown stops accepting, ends idle connections, wakes parked requests, lets every request that is being handled
 // be answered and then ends its connection. When ctx ends first, the rest is cut off and ctx's error returned; the
 // handlers are waited for in any case.
@@ -223,7 +228,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	for c := range s.mu.open {
-		c.nc.Close()
+		_ = c.raw.Close()
 	}
 	s.mu.Unlock()
 	<-done
