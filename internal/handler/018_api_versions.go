@@ -43,7 +43,7 @@ func (h *Handler) apiVersions(_ context.Context, r *wire.Request) wire.Reply {
 		}
 		r.Client.SoftwareName, r.Client.SoftwareVersion = req.ClientSoftwareName, req.ClientSoftwareVersion
 	}
-	if resp.ErrorCode = h.expected(r.Version, req, image); resp.ErrorCode != 0 {
+	if resp.ErrorCode = h.expected(r, req, image); resp.ErrorCode != 0 {
 		return wire.Reply{Body: resp}
 	}
 	for _, key := range slices.Sorted(maps.Keys(h.routes)) {
@@ -71,12 +71,14 @@ func softwareName(s string) bool {
 }
 
 // expected checks whom the client expects: cluster id and node id come together or not at all (V-11).
-func (h *Handler) expected(version int16, req *kmsg.ApiVersionsRequest, image *metadata.Image) int16 {
+func (h *Handler) expected(r *wire.Request, req *kmsg.ApiVersionsRequest, image *metadata.Image) int16 {
 	switch {
-	case version < versionsCluster || req.ClusterID == nil && req.NodeID == -1:
+	case r.Version < versionsCluster || req.ClusterID == nil && req.NodeID == -1:
 		return 0
 	case req.ClusterID == nil || req.NodeID == -1:
 		return kerr.InvalidRequest.Code
+	case r.Listener != nil && r.Listener.SASL != nil && r.Client.Proof == wire.NoProof:
+		return 0 // Kafka compares only after the login
 	case *req.ClusterID != image.ClusterID || req.NodeID != h.deps.NodeID:
 		return rebootstrapRequired
 	}

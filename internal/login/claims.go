@@ -3,6 +3,7 @@ package login
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -57,7 +58,7 @@ func (c *claims) time(name string) time.Time {
 	}
 	const most = 9e15 // its milliseconds fit 64 bits
 	seconds, ok := c.all[name].(float64)
-	c.require(ok && seconds >= 0 && seconds < most, "%s is not a time", name)
+	c.require(ok && math.Abs(seconds) < most, "%s is not a time", name)
 	return time.UnixMilli(int64(seconds * 1000)).UTC()
 }
 
@@ -66,6 +67,7 @@ func (c *claims) expiry(earliest time.Time) time.Time {
 	expiry := c.time("exp")
 	c.require(!expiry.IsZero(), "it has no exp")
 	c.require(expiry.After(earliest), "it expired at %s", expiry.Format(time.RFC3339))
+	c.require(expiry.Sub(earliest) < math.MaxInt64, "its exp is centuries away: it must count seconds")
 	c.require(!expiry.Before(c.time("iat")), "its exp is before its iat")
 	return expiry
 }

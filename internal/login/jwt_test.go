@@ -60,11 +60,12 @@ func TestSignedTokens(t *testing.T) {
 		{`90000`, `971`, "User:ann"}, {`90000`, `970`, "expired"}, {`90000`, `1e300`, "not a time"}, {`"exp"`, `"EXP"`, "no exp"},
 		{`"iat"`, `"x"`, "no iat"}, {`{`, `{"nbf":1030,`, "User:ann"}, {`{`, `{"nbf":1031,`, "does not hold"},
 		{`"ann"`, `" "`, "no sub"}, {`"ann"`, `7`, "not a text"}, {`{`, `{"sub":"admin",`, "each name once"},
-		{`ann`, strings.Repeat("n", 1<<15), "longer"}, {`"b"`, `"a"`, "twice"},
+		{`ann`, strings.Repeat("n", 1<<15), "longer"}, {`"b"`, `"a"`, "twice"}, {`90000`, `1.8e12`, "centuries"}, {`{`, `{"jti":7,`, "jti"},
 	} {
 		want(t, c, show(t, l, sign("a", strings.Replace(goodClaims, c.from, c.to, 1))), c.want)
 	}
 	want(t, "no id", show(t, l, signWith("a", `{"alg":"EdDSA"}`, goodClaims)), "User:ann")
+	want(t, "empty id", show(t, l, signWith("a", `{"alg":"EdDSA","kid":""}`, goodClaims)), "kid is empty")
 	want(t, "its own key", show(t, l, signWith("b", `{"alg":"EdDSA","jwk":`+publicOf("b")+`}`, goodClaims)), "signature")
 	want(t, "unsigned", show(t, l, unsignedToken(goodClaims)), "not a JWT")
 }

@@ -60,12 +60,16 @@ func (v *signed) validate(ctx context.Context, token string, now time.Time) (str
 
 // verify returns what was signed. Keys and addresses in the token's header count for nothing (LOGIN-3).
 func (v *signed) verify(ctx context.Context, token string) ([]byte, error) {
-	if strings.IndexByte(token, '.') > maxHeaderBytes {
+	encoded, _, _ := strings.Cut(token, ".")
+	if len(encoded) > maxHeaderBytes {
 		return nil, fmt.Errorf("its header is longer than %d bytes", maxHeaderBytes)
 	}
 	jws, err := jose.ParseSignedCompact(strings.TrimRight(token, "="), algorithms)
 	if err != nil {
 		return nil, errors.New("it is not a JWT that is signed by RSA, ECDSA or EdDSA")
+	}
+	if h := decodeClaims(encoded); h.all["kid"] == "" || strings.TrimPrefix(strings.ToLower(h.text("cty")), "application/") == "jwt" {
+		return nil, errors.New("its kid is empty, or it holds another token")
 	}
 	header := jws.Signatures[0].Header
 	keys := v.keys.find(ctx, header.KeyID)
@@ -86,7 +90,8 @@ func (v *signed) verify(ctx context.Context, token string) ([]byte, error) {
 func (v *signed) judge(c *claims, now time.Time) (string, time.Time, error) {
 	user, expiry, issuer := trim(c.text(v.userClaim)), c.expiry(now.Add(-v.skew)), c.text("iss")
 	c.require(user != "", "it has no %s", v.userClaim)
-	c.require(!c.time("iat").IsZero(), "it has no iat")
+	c.require(c.time("iat").Unix() >= 0, "it has no iat")
+	c.text("jti") // only its type matters
 	from := c.time("nbf")
 	c.require(!from.After(now.Add(v.skew)) && !from.After(expiry), "it does not hold before %s", from.Format(time.RFC3339))
 	c.require(v.issuer == "" || issuer == v.issuer, "its issuer is %s", quote(issuer))

@@ -65,10 +65,7 @@ func (d *dialogue) take(frame []byte) error {
 		return denyf("%s came before the SASL handshake; see the client's security.protocol", apiName(h.key))
 	}
 	if lo, hi, served := d.s.o.Handler.Range(d.listener, h.key); !served || h.version < lo || h.version > hi {
-		if h.key == apiVersionsKey && d.exchange == nil && d.out.versionsRefused(h, lo, hi) {
-			return nil
-		}
-		return denyf("version %d of %s is not served", h.version, apiName(h.key))
+		return d.unserved(h, lo, hi)
 	}
 	if err := d.decode(h, frame); err != nil {
 		return denyf("%s is malformed, or too large before login: %v", apiName(h.key), err)
@@ -77,20 +74,24 @@ func (d *dialogue) take(frame []byte) error {
 	case h.key == saslAuthenticateKey:
 		return d.authenticate(d.request.Body.(*kmsg.SASLAuthenticateRequest))
 	case d.exchange != nil:
-		return &denial{apiName(h.key) + " came in the middle of a login", outOfTurn(d.request.Body)}
+		return outOfTurn(d.request.Body)
 	case h.key == saslHandshakeKey:
 		return d.begin(d.request.Body.(*kmsg.SASLHandshakeRequest))
 	}
 	return d.versions()
 }
 
-func outOfTurn(req kmsg.Request) Reply {
-	if p, ok := req.(*kmsg.ProduceRequest); ok && p.Acks == 0 {
-		return Reply{}
+// unserved deals with a version that is not served. ApiVersions is answered all the same, as version 0.
+func (d *dialogue) unserved(h header, lo, hi int16) error {
+	switch {
+	case h.key != apiVersionsKey:
+	case d.exchange != nil:
+		d.request = Request{Key: h.key, CorrelationID: h.correlationID}
+		return outOfTurn(&kmsg.ApiVersionsRequest{})
+	case d.out.versionsRefused(h, lo, hi):
+		return nil
 	}
-	resp := req.ResponseKind()
-	Blame(resp, req, kerr.IllegalSaslState.Code, &kerr.IllegalSaslState.Description)
-	return Reply{Body: resp}
+	return denyf("version %d of %s is not served", h.version, apiName(h.key))
 }
 
 // decode fills in the connection's request.
@@ -143,6 +144,8 @@ func (d *dialogue) begin(req *kmsg.SASLHandshakeRequest) error {
 	resp := &kmsg.SASLHandshakeResponse{SupportedMechanisms: d.listener.SASL.Mechanisms}
 	d.exchange, d.bare = d.listener.SASL.Begin(req.Mechanism, d.client.IP), req.Version == 0
 	switch {
+	case d.exchange == nil && d.renewal:
+		return denyf("the mechanism %.40q of a renewal is not enabled", req.Mechanism)
 	case d.exchange == nil:
 		resp.ErrorCode = kerr.UnsupportedSaslMechanism.Code
 		return &denial{fmt.Sprintf("the mechanism %.40q is not enabled", req.Mechanism), Reply{Body: resp}}
