@@ -96,15 +96,19 @@ func OperationName(op Operation) string {
 
 func within[T ~int8](code, low, high T) bool { return low <= code && code <= high }
 
-// Known reports whether all codes mean something in an ACL.
-func (e Entry) Known() bool {
+// Enforceable reports whether a stored ACL can be kept. One that denies a network which cannot be read would deny nobody.
+func (e Entry) Enforceable() bool {
+	return e.known() && (e.Permission == Allow || !e.ForNetwork() || parseNetwork(e.Host).IsValid())
+}
+
+func (e Entry) known() bool {
 	return within(e.Type, Topic, User) && within(e.Pattern, Literal, Prefixed) && within(e.Operation, All, TwoPhaseCommit) && within(e.Permission, Deny, Allow)
 }
 
 // Check says why e cannot be created. As in Kafka, the operation need not suit the type, nor the host be an address.
 func (e Entry) Check() error {
 	switch {
-	case !e.Known():
+	case !e.known():
 		return errors.New("the resource type, pattern, operation or permission is not known")
 	case e.Name == "":
 		return errors.New("the name of the resource is empty")

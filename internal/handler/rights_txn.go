@@ -32,15 +32,17 @@ func addPartitionsRights() guard {
 	}
 }
 
-// addedTopics adds nothing to a transaction unless the client may write to all topics.
+// addedTopics adds nothing to a transaction unless the client may write to all topics, which nobody may to the broker's own.
 func addedTopics(h *Handler, r *wire.Request, next func() wire.Reply) wire.Reply {
 	req := r.Body.(*kmsg.AddPartitionsToTxnRequest)
-	if !slices.ContainsFunc(req.Topics, func(t kmsg.AddPartitionsToTxnRequestTopic) bool { return !h.may(r, acl.Write, acl.Topic, t.Topic) }) {
+	if !slices.ContainsFunc(req.Topics, func(t kmsg.AddPartitionsToTxnRequestTopic) bool {
+		return internalTopic(t.Topic) || !h.may(r, acl.Write, acl.Topic, t.Topic)
+	}) {
 		return next()
 	}
 	resp, image := h.denial(req, lacking(acl.Topic)).(*kmsg.AddPartitionsToTxnResponse), h.deps.Metadata.Image()
 	for _, t := range resp.Topics {
-		if !h.could(r, acl.Write, acl.Topic, t.Topic) {
+		if internalTopic(t.Topic) || !h.could(r, acl.Write, acl.Topic, t.Topic) {
 			continue
 		}
 		for i, p := range t.Partitions {

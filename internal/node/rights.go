@@ -32,7 +32,7 @@ func (n *Node) authorize(context.Context) error {
 func (n *Node) acceptACLs(i *metadata.Image) error {
 	count := 0
 	for r := range i.ACLs.All() {
-		if count++; n.authorizer != nil && !r.Known() {
+		if count++; n.authorizer != nil && !r.Enforceable() {
 			return fmt.Errorf("the directory holds an ACL whose meaning is not known (%q); delete it with the Kafka that wrote it", r.Entry)
 		}
 	}

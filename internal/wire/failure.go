@@ -100,6 +100,7 @@ func copyNames(to, from reflect.Value) {
 func nameAfter(to, v reflect.Value) {
 	for i := range to.NumField() {
 		switch f := to.Field(i); {
+		case to.Type().Field(i).Name == "ErrorMessage":
 		case f.Type() == v.Type():
 			f.Set(v)
 			return
