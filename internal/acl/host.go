@@ -20,6 +20,9 @@ func NewWho(principal string, ip netip.Addr) Who {
 	return Who{principal, ip, hostText(ip)}
 }
 
+// Host is the address as an ACL must write it.
+func (w Who) Host() string { return w.host }
+
 // hostText writes an address as Java does, for Kafka compares texts: ::1 is 0:0:0:0:0:0:0:1.
 func hostText(ip netip.Addr) string {
 	switch {

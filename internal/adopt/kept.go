@@ -9,21 +9,21 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/secured"
 	"github.com/samsalog/samsa/internal/stored"
 )
 
-// Kept is a kind of metadata that is kept and not acted on.
+// Kept is a kind of metadata about clients.
 type Kept struct {
 	What  string `json:"what"`
 	Count int    `json:"count"`
 	// Each has a line for each, without what is secret.
 	Each []string `json:"each"`
-	// Hidden: no admin client is told while Samsa serves, as by a Kafka that is not set up for them.
+	// Hidden: no admin client is told unless the settings turn them on, as with Kafka.
 	Hidden bool `json:"hidden"`
 }
 
-// kept lists what is kept and not acted on. Quotas, credentials and client metrics can be described and changed, and limit,
-// admit or ask nobody; ACLs and tokens can be seen here only, and by an Apache Kafka that has an authorizer.
+// kept lists what the metadata says about clients.
 func (m *Metadata) kept() {
 	kinds := []Kept{{What: "access control entries", Hidden: true}, {What: "client quotas"}, {What: "SCRAM credentials"}, {What: "delegation tokens", Hidden: true}, {What: "client metrics subscriptions"}}
 	for a := range m.image.AccessControlEntries() {
@@ -47,6 +47,31 @@ func (m *Metadata) kept() {
 	for _, k := range kinds {
 		if k.Count = len(k.Each); k.Count > 0 {
 			m.Kept = append(m.Kept, k)
+		}
+	}
+}
+
+// securityNotes say what guards the directories only together with settings, which are not in them.
+func (l *looker) securityNotes(note func(string, ...any)) {
+	if dir := secured.Find(l.FS, append([]string{l.MetadataDir}, l.Dirs...)); dir != "" {
+		note("%s is secured: Samsa serves it with TLS, passwords and ACLs; Apache Kafka only with the settings in docs/security.md", dir)
+		return
+	}
+	m := l.r.Metadata
+	if m == nil || m.image == nil {
+		return
+	}
+	if b := m.image.Brokers[l.r.NodeID]; b != nil && slices.ContainsFunc(b.Endpoints, func(e metadata.Endpoint) bool { return e.SecurityProtocol != 0 }) {
+		note("the node had listeners with TLS or SASL; only its settings bring them back: serve --config FILE")
+	}
+	needs := map[string]string{
+		"access control entries": "with authorizer.class.name",
+		"SCRAM credentials":      "on listeners with SCRAM in sasl.enabled.mechanisms",
+		"delegation tokens":      "with the same delegation.token.secret.key as before",
+	}
+	for _, k := range m.Kept {
+		if setting, ok := needs[k.What]; ok {
+			note("%s (%d) are in force %s", k.What, k.Count, setting)
 		}
 	}
 }

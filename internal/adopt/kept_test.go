@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/samsalog/samsa/internal/adopt/internal/adopttest"
+	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/node"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -47,17 +49,25 @@ func compareKept(t *testing.T, when string, m *Metadata) {
 	}
 }
 
-// What Samsa does not act on is told one by one, stays when a broker has served the directory, and is in the snapshots that
+// What the metadata says of clients is told one by one, stays when a broker has served the directory, and is in the snapshots that
 // take the place of the log.
 func TestKept(t *testing.T) {
 	m := vfs.NewMem()
 	unpack(t, m, "kafka-4.4.0-security", "/data")
 	r := look(t, m, "/data")
 	compareKept(t, "as Kafka left it", r.Metadata)
-	if n := len(r.Serve.Notes); n != 5 {
+	if n := len(r.Serve.Notes); n != 3 {
 		t.Errorf("%q", r.Serve.Notes)
 	}
-	agrees(t, m, r)
+	for _, props := range []map[string]string{nil, {"authorizer.class.name": config.StandardAuthorizer}} {
+		r, err := Look(t.Context(), Options{FS: m, Dirs: []string{"/data"}, Check: func(dir string) error {
+			return node.Check(t.Context(), node.Options{FS: m, Dirs: []string{dir}, Properties: props})
+		}})
+		if err != nil || r.Serve.Takes != (props != nil) {
+			t.Fatalf("with %v: %+v, %v", props, r, err)
+		}
+		agrees(t, m, r, props)
+	}
 	compareKept(t, "after serving", look(t, m, "/data").Metadata)
 	adopttest.Churn(t, m, "/data")
 	compareKept(t, "from a snapshot", look(t, m, "/data").Metadata)

@@ -18,6 +18,8 @@ type Options struct {
 	Dirs []string
 	// MetadataDir is where the metadata log is, which may be none of Dirs; "": in the one of Dirs that has it.
 	MetadataDir string
+	// Check, unless nil, asks the broker whether its settings and keys would do for the directories and their ACLs.
+	Check func(metadataDir string) error
 	// Locked: the caller holds the locks, so no broker does.
 	Locked bool
 	// Now is the clock; nil stands for time.Now.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/adopt/fromlogs"
+	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
@@ -214,13 +215,13 @@ func TestRefusals(t *testing.T) {
 }
 
 // agrees is ADO-2: a broker does what the report says of serving. It changes the directories.
-func agrees(t *testing.T, fsys vfs.FS, r *Report) {
+func agrees(t *testing.T, fsys vfs.FS, r *Report, props ...map[string]string) {
 	t.Helper()
 	var dirs []string
 	for _, d := range r.Directories {
 		dirs = append(dirs, d.Path)
 	}
-	b, err := samsa.Start(context.Background(), samsa.Config{Dirs: dirs, Listen: "127.0.0.1:0", FS: fsys})
+	b, err := samsa.Start(context.Background(), samsa.Config{Dirs: dirs, Listen: "127.0.0.1:0", FS: fsys, Properties: config.Merge(props...)})
 	if (err == nil) != r.Serve.Takes {
 		t.Errorf("the report says %+v, a broker %v", r.Serve, err)
 	}

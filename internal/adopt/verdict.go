@@ -13,6 +13,11 @@ import (
 func (l *looker) verdict() {
 	v := &l.r.Serve
 	v.Refusals = l.refusals()
+	if len(v.Refusals) == 0 && l.Check != nil {
+		if err := l.Check(l.MetadataDir); err != nil {
+			v.Refusals = append(v.Refusals, err.Error())
+		}
+	}
 	v.Takes = len(v.Refusals) == 0
 	l.notes(v)
 	if v.Takes {
@@ -109,15 +114,7 @@ func (l *looker) notes(v *Verdict) {
 			note("%s is no partition's directory: %s", filepath.Join(d.Path, f), verify.PassedOver)
 		}
 	}
-	if m := l.r.Metadata; m != nil {
-		for _, k := range m.Kept {
-			shown := "admin clients can describe them and change them"
-			if k.Hidden {
-				shown = "admin clients are answered as by a Kafka that has no authorizer and no delegation tokens"
-			}
-			note("%s (%d) are kept in the metadata and its snapshots, and not acted on; %s", k.What, k.Count, shown)
-		}
-	}
+	l.securityNotes(note)
 	old, tiered := 0, 0
 	for _, t := range l.r.Topics {
 		if t.Configs["remote.storage.enable"] == "true" {

@@ -10,6 +10,17 @@ func edges() []edge {
 		// record and vfs import nothing of ours.
 		{"vfs/overlay", "internal/layout", "names on disk"},
 		{"vfs/overlay", "vfs", "the two file systems it is made of"},
+		{"internal/secured", "internal/config", "the name of the authorizer"},
+		{"internal/secured", "internal/keys", "making keys"},
+		{"internal/secured", "internal/layout", "names on disk"},
+		{"internal/secured", "vfs", "files"},
+		{"internal/node", "internal/secured", "a secured directory brings its settings"},
+		{"internal/adopt", "internal/secured", "the report says that a directory is secured"},
+		{"internal/cli", "internal/secured", "client settings for new users"},
+		{"internal/cli", "internal/node", "securing and checking are parts of a start"},
+		{"internal/cli", "internal/keys", "TLS of --command-config"},
+		{"internal/cli", "internal/login", "JAAS of --command-config"},
+		{"internal/cli", "internal/acl", "samsa acls"},
 		{"internal/keys", "internal/textfile", "PEM as people save it"},
 
 		// Paths that are not UTF-8.
@@ -393,6 +404,7 @@ func modules() map[string]map[string]string {
 			"github.com/klauspost/compress/": "gzip, snappy, zstd",
 			"github.com/pierrec/lz4/v4":      "lz4 frames with the block options that Kafka clients understand",
 		},
+		"internal/node": {"github.com/twmb/franz-go/pkg/": "the first user and rights are asked of the controller"},
 		"internal/keys": {
 			"github.com/pavlo-v-chernykh/keystore-go/v4": "JKS",
 			"software.sslmate.com/src/go-pkcs12":         "PKCS#12 and encrypted PKCS#8",

@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/samsalog/samsa/internal/adopt"
+	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/node"
 	"github.com/samsalog/samsa/internal/samedir"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -88,7 +91,7 @@ compaction deletes segments. A broker must not be running for --save and --yes.`
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&configFile, "config", "c", "", "take log.dirs and metadata.log.dir from this `FILE`")
+	flags.StringVarP(&configFile, "config", "c", "", "take log.dirs and metadata.log.dir from this `FILE`, and check its settings and keys")
 	flags.BoolVar(&t.asJSON, "json", false, "print one JSON document")
 	flags.BoolVarP(&t.verbose, "verbose", "v", false, "list every ACL, quota, credential, token and client metrics subscription")
 	flags.BoolVar(&t.yes, "yes", false, "carry the plan out")
@@ -137,7 +140,16 @@ func (t adoptTarget) fromConfig(name string) (adoptTarget, error) {
 }
 
 func (t adoptTarget) report(cmd *cobra.Command) error {
-	r, err := adopt.Look(cmd.Context(), adopt.Options{Dirs: t.dirs, MetadataDir: t.metadataDir})
+	check := func(metadataDir string) error {
+		props := config.Merge(t.properties)
+		variables, _ := config.FromEnvironment(os.Environ()) // serve tells the warnings
+		for _, g := range variables {
+			props[g.Name] = g.Value
+		}
+		props["metadata.log.dir"] = metadataDir
+		return node.Check(cmd.Context(), node.Options{Dirs: t.dirs, Properties: props})
+	}
+	r, err := adopt.Look(cmd.Context(), adopt.Options{Dirs: t.dirs, MetadataDir: t.metadataDir, Check: check})
 	if err != nil {
 		return withHint(err, "Name the directories that hold meta.properties and the partitions.")
 	}

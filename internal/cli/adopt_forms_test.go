@@ -65,7 +65,7 @@ func TestServeReadOnlyWrongCommandLines(t *testing.T) {
 func TestAdoptListsWhatIsKept(t *testing.T) {
 	dir := unpacked(t, "../adopt/testdata/kafka-4.4.0-security.tar.zst")
 	wants(t, adoptCLI("adopt", dir), exitOK, "SCRAM credentials: 2", "user s: SCRAM-SHA-512, 8192 iterations", "delegation tokens: 4", "DENY User:* from 10.0.0.2: ALL on CLUSTER",
-		"SCRAM credentials (2) are kept in the metadata and its snapshots", "by a Kafka that has no authorizer")
+		"SCRAM credentials (2) are in force on", "the settings name no authorizer")
 	r := &adopt.Report{Metadata: &adopt.Metadata{Kept: []adopt.Kept{{What: "client quotas", Count: 7, Each: strings.Fields("a b c d e f g")}}}}
 	for all, want := range map[bool]string{false: "  e\n  … 2 more, with --verbose\n", true: "  e\n  f\n  g\n"} {
 		var out strings.Builder

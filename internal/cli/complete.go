@@ -70,6 +70,8 @@ func offerFor(name string) cobra.CompletionFunc {
 		return settingWords(config.BrokerKeys(), "=")
 	case "--compression":
 		return words("none", "gzip", "snappy", "lz4", "zstd")
+	case "--operation":
+		return words(operationNames()...)
 	case "--acks":
 		return words("all", "1", "0")
 	case "--input":
@@ -111,7 +113,8 @@ func fromBroker(list func(context.Context, *admin) ([]string, error)) cobra.Comp
 		if bootstrap == nil { // the command reads files
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		conn := connection{bootstrap: bootstrap.Value.String(), timeout: 2 * time.Second}
+		conn := connection{bootstrap: bootstrap.Value.String(), commandConfig: cmd.Flag("command-config").Value.String(), timeout: 2 * time.Second}
+		conn.bootstrapFlag = bootstrap
 		_ = conn.admin(cmd.Context(), func(ctx context.Context, adm *admin) (err error) {
 			names, err = list(ctx, adm)
 			return err

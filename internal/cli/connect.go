@@ -1,14 +1,18 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -22,8 +26,12 @@ const (
 
 // connection holds the flags that say which broker to talk to.
 type connection struct {
-	bootstrap string
-	timeout   time.Duration
+	bootstrap     string
+	bootstrapFlag *pflag.Flag
+	commandConfig string
+	timeout       time.Duration
+	// settings are what commandConfig holds, once a client has been made.
+	settings clientSettings
 }
 
 // flags registers the connection's flags on cmd and its subcommands.
@@ -38,22 +46,44 @@ func (c *connection) flagBootstrap(cmd *cobra.Command) {
 		address = env
 	}
 	cmd.PersistentFlags().StringVarP(&c.bootstrap, "bootstrap", "b", address, "broker to ask first, `HOST:PORT,...`; also "+bootstrapEnv)
+	c.bootstrapFlag = cmd.PersistentFlags().Lookup("bootstrap")
+	cmd.PersistentFlags().StringVar(&c.commandConfig, "command-config", os.Getenv(commandConfigEnv),
+		"`FILE` with Kafka's client properties for TLS and login; also "+commandConfigEnv)
+}
+
+// configure reads --command-config, once: it may be a pipe. Its bootstrap.servers count where nothing else names a broker.
+func (c *connection) configure() (opts []kgo.Opt, err error) {
+	if c.settings == nil {
+		if c.settings, err = readClientSettings(c.commandConfig); err != nil {
+			return nil, err
+		}
+	}
+	if !c.bootstrapFlag.Changed && c.bootstrap == defaultBootstrap && os.Getenv(bootstrapEnv) == "" {
+		c.bootstrap = cmp.Or(c.settings.get("bootstrap.servers"), c.bootstrap)
+	}
+	if opts, err = c.settings.options(c.timeout); err != nil {
+		return nil, fmt.Errorf("%s: %w", c.commandConfig, err)
+	}
+	return opts, nil
 }
 
 // client connects to the broker, so that a wrong address is told at once and not after retries.
 func (c *connection) client(ctx context.Context, opts ...kgo.Opt) (*kgo.Client, error) {
+	configured, err := c.configure()
+	if err != nil {
+		return nil, err
+	}
 	seeds, err := parseSeeds(c.bootstrap)
 	if err != nil {
 		return nil, err
 	}
 	base := []kgo.Opt{
 		kgo.SeedBrokers(seeds...),
-		kgo.ClientID(clientID),
 		kgo.DialTimeout(c.timeout),
 		kgo.RequestTimeoutOverhead(min(max(c.timeout, 100*time.Millisecond), 15*time.Minute)), // the client takes no other
 		kgo.DisableClientMetrics(),
 	}
-	cl, err := kgo.NewClient(append(base, opts...)...)
+	cl, err := kgo.NewClient(slices.Concat(base, configured, opts)...)
 	if err != nil {
 		return nil, usagef("%w", err)
 	}
@@ -61,7 +91,7 @@ func (c *connection) client(ctx context.Context, opts ...kgo.Opt) (*kgo.Client, 
 	defer cancel()
 	if err := cl.Ping(ctx); err != nil {
 		cl.Close()
-		return nil, unreachable(c.bootstrap, err)
+		return nil, c.settings.notLetIn(c.bootstrap, err)
 	}
 	return cl, nil
 }
@@ -70,7 +100,10 @@ func (c *connection) client(ctx context.Context, opts ...kgo.Opt) (*kgo.Client, 
 func parseSeeds(list string) ([]string, error) {
 	var seeds []string
 	for seed := range strings.SplitSeq(list, ",") {
-		seed = strings.TrimPrefix(strings.TrimSpace(seed), "PLAINTEXT://")
+		seed = strings.TrimSpace(seed)
+		if name, address, ok := strings.Cut(seed, "://"); ok && isProtocol(name) {
+			seed = address
+		}
 		if seed == "" {
 			continue
 		}

@@ -4,8 +4,8 @@
 // # What it owns
 //
 // The command line and nothing behind it. serve is a thin shell over the root package samsa; topics,
-// groups, produce, consume and bench speak only the Kafka protocol, so they work against any broker; dump,
-// verify, explain, repair, scrub and adopt read files and need no broker.
+// groups, users, acls, produce, consume and bench speak only the Kafka protocol, so they work against any broker; dump,
+// verify, explain, repair, scrub, adopt and secure work on files and need no broker.
 //
 // # Data in and out
 //

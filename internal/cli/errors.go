@@ -77,6 +77,14 @@ func hintOfCode(code *kerr.Error) string {
 		return `"samsa groups list" shows the groups there are.`
 	case kerr.InvalidTimestamp.Code:
 		return "A topic takes timestamps up to an hour ahead, in milliseconds since 1970; its settings message.timestamp.after.max.ms and message.timestamp.before.max.ms change that."
+	case kerr.TopicAuthorizationFailed.Code:
+		return `This user lacks a right on the topic. An administrator sees who has which with "samsa acls list --topic TOPIC".`
+	case kerr.GroupAuthorizationFailed.Code:
+		return `This user lacks a right on the group. An administrator sees who has which with "samsa acls list --group GROUP".`
+	case kerr.ClusterAuthorizationFailed.Code, kerr.TransactionalIDAuthorizationFailed.Code:
+		return `This user lacks a right. An administrator sees those it has with "samsa acls list USER".`
+	case kerr.SecurityDisabled.Code:
+		return `Everybody may do everything there. "samsa secure" or the setting authorizer.class.name turns rights on.`
 	case kerr.InvalidRecord.Code:
 		return "A compacted topic takes no record without a key: see --key-separator."
 	default:
@@ -91,7 +99,7 @@ func unreachable(bootstrap string, err error) error {
 	if errors.As(err, &op) && op.Op == "dial" {
 		return withHint(text, "Start one with \"samsa serve\", or name another with --bootstrap HOST:PORT.")
 	}
-	return withHint(text, "Is that really the plain Kafka port of a broker?")
+	return withHint(text, "Is that really the plain Kafka port of a broker? For TLS and logins, name client settings with --command-config FILE.")
 }
 
 // rootCause unwraps the client's layers, whose texts repeat the address.

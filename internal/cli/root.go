@@ -16,7 +16,7 @@ const (
 	exitOK      = 0
 	exitFailure = 1
 	exitUsage   = 2
-	// exitFindings: verify and scrub have found something wrong.
+	// exitFindings: verify and scrub have found something wrong, or acls check a denial.
 	exitFindings = 3
 )
 
@@ -53,7 +53,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		fmt.Fprintln(stderr, "  "+hint)
 	}
 	var usage *usageError
-	if errors.Is(err, errFindings) {
+	if errors.Is(err, errFindings) || errors.Is(err, errDenied) {
 		return exitFindings
 	}
 	if errors.As(err, &usage) {
@@ -82,7 +82,8 @@ Start a broker, then use it from another terminal:
 
 The commands that talk to a broker speak only Kafka's protocol, so they work
 with Apache Kafka just as well: name it with --bootstrap HOST:PORT or in the
-environment variable SAMSA_BOOTSTRAP.`,
+environment variable SAMSA_BOOTSTRAP. For TLS and logins they take Kafka's client
+properties: --command-config FILE, or SAMSA_COMMAND_CONFIG.`,
 		Args:                       unknownCommand,
 		RunE:                       func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors:              true,
@@ -103,8 +104,8 @@ environment variable SAMSA_BOOTSTRAP.`,
 			root.AddCommand(c)
 		}
 	}
-	grouped("broker", newServeCommand())
-	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newBenchCommand())
+	grouped("broker", newServeCommand(), newSecureCommand())
+	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand())
 	grouped("offline", newDumpCommand(), newVerifyCommand(), newExplainCommand(), newRepairCommand(), newScrubCommand(), newAdoptCommand())
 	root.AddCommand(newVersionCommand())
 	helpSaysWhatIsUnknown(root)

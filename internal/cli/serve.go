@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,8 @@ type serveOptions struct {
 	readOnly    bool
 	scratch     string
 	check       bool
+	tls         bool
+	securing    secureOptions
 }
 
 func newServeCommand() *cobra.Command {
@@ -50,10 +53,14 @@ Settings have Kafka's names and meanings. Of the same setting given twice the
 later in this list counts: the file of --config, the environment
 (SAMSA_LOG_RETENTION_MS is log.retention.ms), --set, --dir, --listen and --http.
 
+With --tls it first does what "samsa secure" does. A directory that is secured
+stays so without the flag.
+
 With --read-only the directories are served as they are, and not a byte in them
 is changed. Clients read and commit offsets; what they want to produce, create,
 alter or delete is refused. What has to be written goes to --scratch.`,
 		Example: `  samsa serve
+  samsa serve --tls --user admin
   samsa serve --dir /var/lib/samsa --listen 0.0.0.0:9092 \
     --set advertised.listeners=PLAINTEXT://kafka.example:9092
   samsa serve --config server.properties --set log.retention.hours=24
@@ -79,13 +86,15 @@ alter or delete is refused. What has to be written goes to --scratch.`,
 	flags.BoolVar(&opts.readOnly, "read-only", false, "serve the directories without changing anything in them")
 	flags.StringVar(&opts.scratch, "scratch", "", "`DIR` for what a read-only broker writes, kept for the next start (default: a temporary one)")
 	flags.BoolVar(&opts.check, "check", false, "print the settings that all this comes to, or what is wrong with them, and start nothing")
+	flags.BoolVar(&opts.tls, "tls", false, "make the keys, the --user and the rights that the directory lacks")
+	opts.securing.flags(cmd)
 	durationVar(flags, &opts.stopTimeout, "stop-timeout", 30*time.Second, 0, "how long to let requests finish when stopping")
 	return cmd
 }
 
 func (o *serveOptions) run(cmd *cobra.Command) error {
 	handler, err := o.logHandler()
-	if err != nil {
+	if err = cmp.Or(err, o.checkTLS()); err != nil {
 		return err
 	}
 	output := newLogOutput(cmd.ErrOrStderr(), handler)
@@ -102,10 +111,14 @@ func (o *serveOptions) run(cmd *cobra.Command) error {
 			logger.Warn(doubt)
 		}
 	}
-	if o.check {
-		return o.printSettings(cmd.OutOrStdout(), logger, c)
-	}
 	c.Logger = logger
+	if o.check {
+		return o.printSettings(ctx, cmd.OutOrStdout(), c)
+	}
+	advise, err := o.secure(cmd, c)
+	if err != nil {
+		return err
+	}
 	started := time.Now()
 	if err := hold(ctx); err != nil {
 		return err
@@ -119,6 +132,7 @@ func (o *serveOptions) run(cmd *cobra.Command) error {
 		return explainStart(err)
 	}
 	logger.Info("serving", "address", broker.Addr(), "cluster", broker.ClusterID(), "took", time.Since(started).Round(time.Millisecond))
+	advise(broker.Addr())
 	var failed error
 	select {
 	case <-ctx.Done():

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"log/slog"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/node"
 	"github.com/samsalog/samsa/vfs"
 )
 
@@ -21,17 +23,17 @@ func warn(logger *slog.Logger, warnings []config.Warning) {
 
 // printSettings prints what the file, the environment and the flags come to, with where each setting is from. It fails
 // where the start would.
-func (o *serveOptions) printSettings(w io.Writer, logger *slog.Logger, c samsa.Config) error {
-	props := maps.Clone(c.Properties)
+func (o *serveOptions) printSettings(ctx context.Context, w io.Writer, c samsa.Config) error {
+	options := o.nodeOptions(c)
+	if err := node.Check(ctx, options); err != nil {
+		return explainStart(err)
+	}
+	secured := options.SecuredDefaults()
+	props := config.Merge(c.Properties, secured)
 	if err := config.Place(props, c.Dirs, c.Listen, samsa.DefaultListen); err != nil {
 		return err
 	}
-	warn(logger, config.OneSpelling(vfs.NewOS(), props))
-	_, warnings, err := config.Load(props)
-	warn(logger, warnings)
-	if err != nil {
-		return explainStart(err)
-	}
+	config.OneSpelling(vfs.NewOS(), props)
 	given, _, err := o.given(os.Environ())
 	if err != nil {
 		return err
@@ -46,6 +48,8 @@ func (o *serveOptions) printSettings(w io.Writer, logger *slog.Logger, c samsa.C
 			from = "--listen"
 		case name == "samsa.http.listen" && o.http != "":
 			from = "--http"
+		case secured[name] != "":
+			from = "secured directory"
 		case from == "":
 			from = "default"
 		}

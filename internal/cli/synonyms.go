@@ -13,6 +13,8 @@ func kafkasName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	switch name {
 	case "bootstrap-server", "bootstrap-servers", "broker-list":
 		name = "bootstrap"
+	case "consumer.config", "producer.config":
+		name = "command-config"
 	case "max-messages":
 		name = "count"
 	case "offset":

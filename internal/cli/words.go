@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -61,8 +62,14 @@ func wordsOf(err error) string {
 			return fmt.Sprintf("there is no host %s", e.Name)
 		}
 		return fmt.Sprintf("host %s cannot be looked up now", e.Name)
+	case *kerr.Error:
+		if strings.HasSuffix(e.Message, "_AUTHORIZATION_FAILED") {
+			return "not allowed (" + e.Message + ")"
+		} else if e == kerr.SaslAuthenticationFailed {
+			return e.Message // the broker's words follow
+		}
 	case *kgo.ErrFirstReadEOF:
-		return "it closes the connection at once, as a port does that wants TLS or a password; this command has neither"
+		return "it closes the connection at once, as a port does that wants TLS or a login"
 	case *strconv.NumError:
 		if e.Func == "ParseBool" {
 			return fmt.Sprintf("%q is neither true nor false", e.Num)
@@ -75,6 +82,9 @@ func wordsOf(err error) string {
 		return "this is no JSON"
 	}
 	if strings.HasPrefix(err.Error(), "invalid large response size") {
+		if strings.Contains(strings.ToLower(err.Error()), "tls alert") {
+			return "that port wants TLS"
+		}
 		return "what answers there does not speak Kafka's protocol"
 	}
 	return ""

@@ -49,7 +49,7 @@ func fromJavaOptions(options string) (given []Given) {
 // notASetting tells which variables are somebody else's: the address that the other commands talk to, and what Kubernetes
 // gives every container when there is a service whose name begins with samsa.
 func notASetting(rest, value string) bool {
-	return rest == "" || rest == "BOOTSTRAP" || strings.Contains(rest, "SERVICE_HOST") || strings.Contains(rest, "SERVICE_PORT") ||
+	return rest == "" || rest == "BOOTSTRAP" || rest == "COMMAND_CONFIG" || strings.Contains(rest, "SERVICE_HOST") || strings.Contains(rest, "SERVICE_PORT") ||
 		strings.Contains("_"+rest, "_PORT_") || strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://")
 }
 

@@ -6,6 +6,7 @@ var ownRows = []row{
 	{"samsa.http.listen", String, none, ReadOnly, nil, "host:port that answers /livez, /readyz and /metrics over HTTP; without a value there is none."},
 	{"samsa.http.profiles", Boolean, "false", ReadOnly, nil, "Whether samsa.http.listen also answers /debug/pprof/, the profiles of the Go runtime."},
 	{"samsa.log.dir.reserve.bytes", Long, "0", ReadOnly, atLeast(0), "What must stay free in each log directory; below it producers get a storage error that passes, consumers and deletions go on."},
+	{"samsa.http.secured.as", String, none, ReadOnly, nil, "Listener with TLS whose keys and users guard samsa.http.listen; without a value its pages are open."},
 	{"samsa.jaas.file", String, none, ReadOnly, nil, "JAAS file for mechanisms without a sasl.jaas.config."},
 	{"samsa.krb5.file", String, "/etc/krb5.conf", ReadOnly, nil, "File that names the default realm of Kerberos."},
 	{"samsa.login.max.connections", Int, "2048", ReadOnly, atLeast(1), "Most connections that are in their TLS handshake or login at a time."},

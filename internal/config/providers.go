@@ -20,6 +20,12 @@ type provider func(path, key string) (string, error)
 
 const providerPrefix = "config.providers."
 
+// Provided returns a client's settings with what their providers fill in.
+func Provided(props map[string]string) (map[string]string, error) {
+	s := &Static{props: Merge(props)}
+	return s.props, s.provide()
+}
+
 // provide fills in the values of s.
 func (s *Static) provide() (err error) {
 	s.providers = providers{}

@@ -37,6 +37,8 @@ type Options struct {
 	Profiles bool
 	// MaxConnections is how many are served at a time, while further ones wait; 0: any number.
 	MaxConnections int
+	// Guard, if there is one, decides who sees more than the state.
+	Guard Guard
 	// RequestTimes are shown among the metrics, if there are any.
 	RequestTimes *RequestTimes
 	// Authorizer, if there is one, adds /refusals.
@@ -49,6 +51,9 @@ func Start(l net.Listener, n Node, o Options) *Server {
 	s.http = &http.Server{Handler: Handler(n, o), ReadHeaderTimeout: headerTimeout, WriteTimeout: writeTimeout, MaxHeaderBytes: maxHeader}
 	if o.MaxConnections > 0 {
 		bound(s.http, o.MaxConnections)
+	}
+	if o.Guard != nil {
+		l = guard(s.http, l, n, o.Guard)
 	}
 	go func() {
 		defer close(s.done)

@@ -14,6 +14,7 @@
 //   - CON-1: /livez answers 200 as long as the process can answer at all; loading and recovery do not change it.
 //   - CON-2: /readyz answers 200 only while clients are served, 503 with the progress otherwise.
 //   - CON-3: a page never waits for a lock that is held across I/O, so it answers while a disk hangs.
+//   - CON-4: behind a [Guard], strangers learn the state and nothing else; probes need neither TLS nor a password.
 //
 // # Concurrency
 //

@@ -21,6 +21,14 @@ const (
 	RepairPrefix = ".samsa-repair-"
 )
 
+// The files of a directory that "samsa secure" has given keys.
+const (
+	AuthorityFile    = "samsa-ca.pem"
+	AuthorityKeyFile = "samsa-ca-key.pem"
+	BrokerKeyFile    = "samsa-broker-key.pem"
+	ClientPrefix     = "samsa-client-"
+)
+
 // Beside segments: snapshots of producers, and in MetadataDir snapshots of the metadata and the state of the election.
 const (
 	SnapshotSuffix   = ".snapshot"

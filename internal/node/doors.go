@@ -121,11 +121,6 @@ func (o keysObserver) Publish(delta *metadata.Delta, i *metadata.Image) {
 	}
 }
 
-// checkPassword tells whether some listener would let a user in with a password. None does before the node is ready.
-func (n *Node) checkPassword(user, password string) bool {
-	return n.ready.Load() && slices.ContainsFunc(n.doors, func(d door) bool { return d.logins != nil && d.logins.CheckPassword(user, password) })
-}
-
 // countLogins is what the console shows of listeners with TLS or SASL.
 func (n *Node) countLogins() (counts []console.LoginCount) {
 	for _, l := range n.listeners {

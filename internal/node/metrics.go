@@ -29,7 +29,7 @@ func (n *Node) openConsole(ctx context.Context) error {
 	n.times = console.NewRequestTimes()
 	n.console = console.Start(l, view{n}, console.Options{
 		Profiles: n.layers(nil).Bool("samsa.http.profiles"), MaxConnections: n.descriptors().console, RequestTimes: n.times,
-		Authorizer: n.authorizer,
+		Authorizer: n.authorizer, Guard: n.guard,
 	})
 	n.undos = append(n.undos, func() { _ = n.console.Close(context.WithoutCancel(ctx)) })
 	n.log.Info("serving health and metrics over HTTP", "address", l.Addr().String())

@@ -42,7 +42,8 @@ type Node struct {
 	// What a node of any role has.
 	console *console.Server // nil without samsa.http.listen, and so is times
 	times   *console.RequestTimes
-	release func() error // gives the scratch directory up; nil unless read-only
+	guard   console.Guard // nil where the console is open
+	release func() error  // gives the scratch directory up; nil unless read-only
 	dirs    *logdir.Manager
 	// opened is dirs for goroutines that look while the node comes up.
 	opened atomic.Pointer[logdir.Manager]
@@ -86,7 +87,7 @@ type step func(context.Context) error
 
 // steps are a start, in order (NODE-1). Every node has both roles today.
 func (n *Node) steps() []step {
-	anyRole := []step{n.authorize, n.openDoors, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
+	anyRole := []step{n.authorize, n.openDoors, n.guardConsole, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
 	asController := []step{n.openMetadata, n.control}
 	asBroker := []step{n.loadLogs, n.alterDoors, n.bind, n.register, n.host, n.serve, n.sweepTokens}
 	return slices.Concat(anyRole, asController, asBroker)
@@ -94,27 +95,41 @@ func (n *Node) steps() []step {
 
 // Start runs a node and returns when it is ready. ctx bounds the start only.
 func Start(ctx context.Context, o Options) (*Node, error) {
+	n, warnings, err := newNode(o)
+	if err != nil {
+		return nil, err
+	}
+	o.warn(warnings)
+	if err := n.run(ctx, n.steps()...); err != nil {
+		return nil, err
+	}
+	n.ready.Store(true)
+	return n, nil
+}
+
+func newNode(o Options) (*Node, []config.Warning, error) {
 	o.setDefaults()
 	static, warnings, err := o.static()
 	if err != nil {
-		return nil, err
+		return nil, warnings, err
 	}
 	n := &Node{static: static, fs: o.FS, now: o.Now, readOnly: o.ReadOnly, scratch: o.Scratch, done: make(chan struct{}), failed: make(chan error, 1)}
 	n.log = slog.New(n.levels.Handler(o.Logger.Handler()))
 	n.epoch.Store(-1)
-	for _, w := range warnings {
-		n.log.Warn("configuration: "+w.Text, "key", w.Key)
-	}
-	for _, step := range n.steps() {
+	return n, warnings, nil
+}
+
+// run takes steps, and undoes them all if one fails (NODE-2).
+func (n *Node) run(ctx context.Context, steps ...step) error {
+	for _, step := range steps {
 		if err := cmp.Or(step(ctx), ctx.Err()); err != nil {
 			for _, undo := range slices.Backward(n.undos) {
 				undo()
 			}
-			return nil, err
+			return err
 		}
 	}
-	n.ready.Store(true)
-	return n, nil
+	return nil
 }
 
 // Addr is the host:port that the first listener is bound to.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/secured"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -27,6 +28,8 @@ type Options struct {
 	FS         vfs.FS
 	ReadOnly   bool
 	Scratch    string
+	// Securing takes the directory for secured before it has keys; for Check.
+	Securing bool
 	// Now stamps what is stored and decides what has expired; nil: time.Now. Sessions and timeouts of requests go by real time.
 	Now func() time.Time
 }
@@ -48,8 +51,7 @@ var errNoDirs = errors.New("samsa: no log directory: set Dirs, or log.dirs in Pr
 
 // static merges the fields into properties and checks all of it.
 func (o *Options) static() (*config.Static, []config.Warning, error) {
-	props := map[string]string{}
-	maps.Copy(props, o.Properties)
+	props := config.Merge(o.Properties, o.SecuredDefaults())
 	if err := config.Place(props, o.Dirs, o.Listen, DefaultListen); err != nil {
 		return nil, nil, err
 	}
@@ -68,6 +70,33 @@ func (o *Options) static() (*config.Static, []config.Warning, error) {
 	}
 	static, warnings, err := config.Load(props)
 	return static, append(warnings, twice...), err
+}
+
+// SecuredDefaults returns the settings that a secured directory adds; nil for any other.
+func (o *Options) SecuredDefaults() map[string]string {
+	o.setDefaults()
+	logDirs := cmp.Or(strings.Join(o.Dirs, ","), o.Properties["log.dirs"], o.Properties["log.dir"])
+	var dirs []string
+	for dir := range strings.SplitSeq(o.Properties["metadata.log.dir"]+","+logDirs, ",") {
+		if dir = strings.TrimSpace(dir); dir != "" {
+			dirs = append(dirs, dir)
+		}
+	}
+	dir := secured.Find(o.FS, dirs)
+	if dir == "" && o.Securing && len(dirs) > 0 {
+		dir = dirs[0]
+	}
+	if dir == "" {
+		return nil
+	}
+	return secured.Defaults(dir, o.Properties, DefaultListen)
+}
+
+func (o *Options) warn(warnings []config.Warning) {
+	o.setDefaults()
+	for _, w := range warnings {
+		o.Logger.Warn("configuration: "+w.Text, "key", w.Key)
+	}
 }
 
 // nodeOf is the number of a node that no setting gives one: whose directory it is, or 1 for a new one.

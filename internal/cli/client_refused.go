@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// handshakeError is a TLS handshake that failed on an open connection.
+type handshakeError struct{ error }
+
+func (e handshakeError) Unwrap() error { return e.error }
+
+// notLetIn says why the first contact failed, and which setting to look at.
+func (s clientSettings) notLetIn(bootstrap string, err error) error {
+	noTLS := fmt.Errorf("no TLS with %s: %w", bootstrap, rootCause(err))
+	noLogin := fmt.Errorf("the broker at %s refused the login: %w", bootstrap, err)
+	op, _ := errors.AsType[*net.OpError](err)
+	switch {
+	case errors.Is(err, errNoToken):
+		return err
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return withHint(noTLS, "Name the authority of the broker's certificate in ssl.truststore.location.")
+	case errors.As(err, new(x509.HostnameError)):
+		return withHint(noTLS, `Use a name that the broker's certificate has; "samsa secure DIR --host NAME" adds one.`)
+	case op != nil && op.Op == "remote error":
+		return withHint(noTLS, "The broker wants a certificate that it trusts (ssl.keystore.location), or other TLS versions or suites.")
+	case errors.As(err, new(handshakeError)) && (isNetwork(err) || errors.As(err, new(tls.RecordHeaderError))):
+		return withHint(noTLS, "security.protocol is %s. Does that port speak TLS?", s.protocol())
+	case errors.As(err, new(handshakeError)):
+		return noTLS
+	case errors.Is(err, kerr.SaslAuthenticationFailed) && s.get("sasl.mechanism") == "OAUTHBEARER":
+		return withHint(noLogin, "The broker's log says what is wrong with the token.")
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		return withHint(noLogin, "Check the user and the password in sasl.jaas.config.")
+	case errors.Is(err, kerr.UnsupportedSaslMechanism):
+		return withHint(noLogin, "That listener does not have sasl.mechanism=%s.", s.get("sasl.mechanism"))
+	case errors.Is(err, kerr.IllegalSaslState):
+		return withHint(noLogin, "That listener has no logins: set security.protocol=%s.", strings.TrimPrefix(s.protocol(), "SASL_"))
+	case s == nil || op != nil && op.Op == "dial":
+		return unreachable(bootstrap, err)
+	case s.hasTLS() && !s.hasSASL():
+		return withHint(unreachable(bootstrap, err), "The listener may want a login (security.protocol=SASL_SSL), or another certificate.")
+	}
+	return withHint(unreachable(bootstrap, err), "security.protocol is %s. Is that the listener's?", s.protocol())
+}
