@@ -17,8 +17,12 @@ func ValidateBroker(l Layers, perBroker bool, configs map[string]string) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
 		if d := l.Static.definitionOf(name); d != nil {
-			if _, err := d.Parse(configs[name]); err != nil {
+			v, err := d.Parse(configs[name])
+			if err != nil {
 				return named(err, name)
+			}
+			if d.Name != name && slices.Contains(clusterListenerKeys, d.Name) && v.Int < 1 {
+				return fmt.Errorf("%s must be at least 1", name)
 			}
 		}
 	}

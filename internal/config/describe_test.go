@@ -124,6 +124,7 @@ func TestValidateBroker(t *testing.T) {
 		{"", "cordoned.log.dirs", "*", "a broker id is needed"},
 		{"", "listener.name.x.ssl.client.auth", "none", "a broker id is needed"},
 		{"", "listener.name.x.max.connections", "5", ""},
+		{"1", "listener.name.x.max.connections", "0", "at least 1"},
 		{"1", "listener.name.x.max.connections", "y", "listener.name.x.max.connections"},
 		{"1", "ssl.keystore.location", "/x", "prefix"},
 		{"1", "listener.name.x.ssl.keystore.location", "/x", ""},

@@ -89,18 +89,31 @@ func (e Endpoint) ProtocolID() int16 { return int16(slices.Index(securityProtoco
 // unheeded warns of security settings that look as if they acted, and do not, here as in Kafka.
 func unheeded(l Layers) (warnings []Warning) {
 	ls, _ := l.Listeners("") // crossCheck has passed
-	all := slices.Concat(ls.Bind, ls.Controller)
 	for _, name := range slices.Sorted(maps.Keys(l.Static.values)) {
-		_, prefixed := listenerKey(name)
-		switch {
-		case name == "sasl.jaas.config":
-			warnings = append(warnings, Warning{name, name + " has no effect without listener.name.LISTENER.MECHANISM. before it"})
-		case !prefixed || !IsSecurity(name):
-		case name != strings.ToLower(name):
-			warnings = append(warnings, Warning{name, name + " has no effect: write it in lower case"})
-		case !slices.ContainsFunc(all, func(e Endpoint) bool { return strings.HasPrefix(name, e.Prefix()) }):
-			warnings = append(warnings, Warning{name, name + " has no effect: the listeners are " + strings.Join(namesOf(all), ", ")})
+		if why := whyUnheeded(l.Static, name, slices.Concat(ls.Bind, ls.Controller)); why != "" && IsSecurity(name) {
+			warnings = append(warnings, Warning{Key: name, Text: name + " " + why})
 		}
 	}
 	return warnings
+}
+
+func whyUnheeded(s *Static, name string, listeners []Endpoint) string {
+	_, placeholder, _ := strings.Cut(s.props[name], "${")
+	placeholder, _, closed := strings.Cut(placeholder, "}")
+	provider, _, hasKey := strings.Cut(placeholder, ":")
+	prefix := strings.TrimSuffix(name, s.definition(name).Name)
+	_, mechanism, _ := strings.Cut(strings.TrimPrefix(prefix, "listener.name."), ".")
+	switch {
+	case closed && hasKey && s.providers[provider] == nil:
+		return "is taken as it stands: its ${…} names none of config.providers"
+	case mechanism == "" && strings.HasSuffix(name, "sasl.jaas.config"):
+		return "has no effect: it needs the prefix listener.name.LISTENER.MECHANISM."
+	case prefix != strings.ToLower(prefix):
+		return "has no effect: write it in lower case"
+	case prefix != "" && !slices.ContainsFunc(listeners, func(e Endpoint) bool { return strings.HasPrefix(prefix, e.Prefix()) }):
+		return "has no effect: the listeners are " + strings.Join(namesOf(listeners), ", ")
+	case !slices.Contains([]string{"", "plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer.", "gssapi."}, mechanism):
+		return "has no effect: there is no such SASL mechanism"
+	}
+	return ""
 }

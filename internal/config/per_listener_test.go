@@ -8,8 +8,9 @@ func TestOfListener(t *testing.T) {
 		"connections.max.reauth.ms": "1", "listener.name.sasl_ssl.connections.max.reauth.ms": "2", "listener.name.sasl_ssl.plain.connections.max.reauth.ms": "3",
 		"listener.name.ssl.ssl.keystore.type": "PEM", "listener.name.sasl_ssl.oauthbearer.sasl.oauthbearer.expected.issuer": "i",
 		"sasl.jaas.config": "unheeded", "listener.name.SSL.ssl.client.auth": "none", "listener.name.tls.ssl.client.auth": "none",
+		"ssl.key.password": "${file:a:b}", "listener.name.sasl_ssl.plian.connections.max.reauth.ms": "4",
 	})
-	if err != nil || len(warnings) != 3 {
+	if err != nil || len(warnings) != 5 {
 		t.Fatal(warnings, err)
 	}
 	l := Layers{Static: s, Broker: map[string]string{"listener.name.ssl.ssl.keystore.type": "PKCS12"}}

@@ -56,6 +56,9 @@ func Open(ctx context.Context, o Options) (*Listener, error) {
 		Mechanisms: settings.List("sasl.enabled.mechanisms"), MaxFrameBytes: settings.Int("sasl.server.max.receive.size"),
 		enabled: map[string]enabled{}, now: o.Now,
 	}
+	if l.MaxFrameBytes == -1 { // Kafka's "no limit"
+		l.MaxFrameBytes = settings.Int("socket.request.max.bytes")
+	}
 	if len(l.Mechanisms) == 0 {
 		return nil, errors.New("sasl.enabled.mechanisms is empty: nobody could log in")
 	}

@@ -53,3 +53,15 @@ func TestLifeOfAToken(t *testing.T) {
 	}
 	countsAs(t, b, "", holder)
 }
+
+func TestExpiredTokensAreRemoved(t *testing.T) {
+	t.Parallel()
+	b := start(t, "SASL_PLAINTEXT", map[string]string{"delegation.token.secret.key": "s", "delegation.token.expiry.check.interval.ms": "5"})
+	cl := rig.ClientOf(t, b, as("alice"))
+	if resp := rig.Ask(t, cl, &kmsg.CreateDelegationTokenRequest{Version: 3, MaxLifetimeMillis: 1}).(*kmsg.CreateDelegationTokenResponse); resp.ErrorCode != 0 {
+		t.Fatal(resp)
+	}
+	rig.Eventually(t, "the token is gone", func() bool {
+		return len(rig.Ask(t, cl, &kmsg.DescribeDelegationTokenRequest{Version: 3}).(*kmsg.DescribeDelegationTokenResponse).TokenDetails) == 0
+	})
+}
