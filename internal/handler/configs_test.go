@@ -116,7 +116,7 @@ func askHandler(t *testing.T, h *Handler, req kmsg.Request) kmsg.Response {
 	if err := body.ReadFrom(req.AppendTo(nil)); err != nil {
 		t.Fatal(err)
 	}
-	r := &wire.Request{Key: req.Key(), Version: req.GetVersion(), Body: body, Client: new(wire.Client), Listener: &wire.Listener{Name: "PLAINTEXT"}, Received: time.Now()}
+	r := &wire.Request{Key: req.Key(), Version: req.GetVersion(), Body: body, Client: &wire.Client{Principal: wire.Anonymous}, Listener: &wire.Listener{Name: "PLAINTEXT"}, Received: time.Now()}
 	reply := h.Handle(context.Background(), r)
 	resp := req.ResponseKind()
 	reply.Body.SetVersion(req.GetVersion())
