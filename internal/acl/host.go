@@ -46,27 +46,35 @@ func (w *Who) comesFrom(r *Rule) bool {
 // ForNetwork reports whether the host is meant as a network (KIP-1276).
 func (e Entry) ForNetwork() bool { return strings.Contains(e.Host, "/") }
 
-// parseNetwork returns an invalid Prefix, which contains nothing, for a host that is no network.
+// parseNetwork takes the spellings that Kafka takes. For a host that is no network it returns a Prefix that contains nothing.
 func parseNetwork(host string) netip.Prefix {
-	address, bits, ok := strings.Cut(host, "/")
-	if !ok {
+	address, suffix, ok := strings.Cut(host, "/")
+	switch {
+	case !ok:
+		return netip.Prefix{}
+	case !strings.Contains(address, ":"):
+		if len(suffix) > 2 {
+			return netip.Prefix{}
+		}
+		address = unpadded(address)
+	case strings.HasPrefix(address, "[") && strings.HasSuffix(address, "]"):
+		address = address[1 : len(address)-1]
+	}
+	ip, badAddress := netip.ParseAddr(address)
+	bits, badBits := strconv.ParseUint(suffix, 10, 8)
+	if badAddress != nil || badBits != nil || ip.Is4In6() {
 		return netip.Prefix{}
 	}
-	parts := strings.Split(address, ".")
-	for i := range parts {
-		parts[i] = unpadded(parts[i])
-	}
-	network, err := netip.ParsePrefix(strings.Join(parts, ".") + "/" + unpadded(bits))
-	if err != nil || network.Addr().Is4In6() {
-		return netip.Prefix{}
-	}
-	return network
+	return netip.PrefixFrom(ip, int(bits))
 }
 
-// unpadded drops the leading zeros of a number, which Kafka takes and netip does not.
-func unpadded(s string) string {
-	if n, err := strconv.ParseUint(s, 10, 8); err == nil && len(s) <= 3 {
-		return strconv.FormatUint(n, 10)
+// unpadded drops the leading zeros in an IPv4 address, which netip refuses.
+func unpadded(address string) string {
+	parts := strings.Split(address, ".")
+	for i, s := range parts {
+		if n, err := strconv.ParseUint(s, 10, 8); err == nil && len(s) <= 3 {
+			parts[i] = strconv.FormatUint(n, 10)
+		}
 	}
-	return s
+	return strings.Join(parts, ".")
 }

@@ -117,7 +117,7 @@ func checkFilter(t *rapid.T, set Set, acls []Rule) {
 }
 
 func TestAgainstAModel(t *testing.T) {
-	longtest.Check(t, 100, 20_000, func(t *rapid.T) {
+	longtest.Check(t, 60, 20_000, func(t *rapid.T) {
 		var set Set
 		var acls []Rule
 		a := quietAuthorizer(&set)

@@ -11,7 +11,7 @@ import (
 )
 
 // OffsetDelete answers an OffsetDelete request (version 0).
-func (s *Service) OffsetDelete(_ context.Context, _ Caller, req *kmsg.OffsetDeleteRequest) *kmsg.OffsetDeleteResponse {
+func (s *Service) OffsetDelete(_ context.Context, c Caller, req *kmsg.OffsetDeleteRequest) *kmsg.OffsetDeleteResponse {
 	r := kmsg.NewPtrOffsetDeleteResponse()
 	r.Version = req.Version
 	topics := s.env.topics()
@@ -32,7 +32,7 @@ func (s *Service) OffsetDelete(_ context.Context, _ Caller, req *kmsg.OffsetDele
 		}
 		r.Topics = append(r.Topics, out)
 	}
-	if !exist { // the group is not looked at then
+	if !exist && c.Rights == nil { // the group is not looked at then; Kafka does look where topics were refused
 		return r
 	}
 	if req.Group == "" {

@@ -88,6 +88,8 @@ func (h *Handler) finishDenial(answer any) {
 			a.Topics[i].Configs = []kmsg.CreateTopicsResponseTopicConfig{}
 		}
 		a.Topics = oncePerTopic(a.Topics)
+	case *kmsg.DeleteGroupsResponse:
+		a.Groups = distinct(a.Groups, func(g kmsg.DeleteGroupsResponseGroup) string { return g.Group })
 	case *kmsg.CreatePartitionsResponse:
 		a.Topics = oncePerTopic(a.Topics)
 	}
@@ -113,9 +115,7 @@ func echo(req kmsg.Request, resp kmsg.Response, why *kerr.Error) {
 			resp.Results = append(resp.Results, out)
 		}
 	case *kmsg.AlterUserSCRAMCredentialsResponse:
-		type result = kmsg.AlterUserSCRAMCredentialsResponseResult
-		slices.SortFunc(resp.Results, func(a, b result) int { return cmp.Compare(a.User, b.User) })
-		resp.Results = slices.CompactFunc(resp.Results, func(a, b result) bool { return a.User == b.User })
+		resp.Results = distinct(resp.Results, func(x kmsg.AlterUserSCRAMCredentialsResponseResult) string { return x.User })
 	case *kmsg.ListPartitionReassignmentsResponse:
 		for _, t := range req.(*kmsg.ListPartitionReassignmentsRequest).Topics {
 			out := kmsg.NewListPartitionReassignmentsResponseTopic()
@@ -147,4 +147,9 @@ func oncePerTopic[T any](answers []T) (out []T) {
 		out = append(out, a)
 	}
 	return out
+}
+
+func distinct[T any](list []T, name func(T) string) []T {
+	slices.SortFunc(list, func(a, b T) int { return cmp.Compare(name(a), name(b)) })
+	return slices.CompactFunc(list, func(a, b T) bool { return name(a) == name(b) })
 }

@@ -16,8 +16,8 @@
 // In: records (package stored), by Append, or by Update when they depend on the present state. Out: the Image,
 // free to read at any time, and a Delta to each Publisher for each change.
 //
-// All record types of Apache Kafka 4.4 are folded. Those that nobody acts on yet (ACLs, quotas, credentials,
-// tokens, controllers, configs of any resource) are kept and written back into snapshots. A type, version or
+// All record types of Apache Kafka 4.4 are folded. Also those that the settings in force give
+// no effect, such as ACLs without an authorizer, are kept and written back into snapshots. A type, version or
 // feature level that is not known makes Open fail before it writes a byte: Look, the half of Open that only reads, comes first.
 //
 // # Invariants
