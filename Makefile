@@ -1,7 +1,7 @@
 # Everything needs Go only, but for interop and bench-peers, whose scripts say what else they install, and conformance and bench, which fetch Go
 # modules. bench uses what bench-peers has brought, and says what it leaves out.
 
-.PHONY: build test vet lint promises docs interop conformance hunt bench bench-peers bench-compare clean
+.PHONY: build test vet lint promises docs interop conformance hunt fuzz bench bench-peers bench-compare clean
 
 build: ## bin/samsa
 	CGO_ENABLED=0 go build -trimpath -o bin/samsa ./cmd/samsa
@@ -37,6 +37,12 @@ SEED ?= 1
 
 hunt: ## ask brokers for HUNT=1h what nobody should ask, from SEED=1 on; KAFKA=DIR: see whether Apache Kafka's jars there start on what is left
 	SAMSA_HUNT=$(HUNT) SAMSA_HUNT_SEED=$(SEED) SAMSA_HUNT_KAFKA=$(abspath $(KAFKA)) go test -count=1 -timeout 0 -v ./test/hunt
+
+FUZZ ?= 1h
+
+fuzz: ## fuzz what is parsed before a login, each target for FUZZ=1h
+	for x in keys:Store keys:MappingRules login:SASL login:JWT; do \
+		go test ./internal/$${x%:*} -run '^$$' -fuzz "^Fuzz$${x#*:}$$" -fuzztime $(FUZZ) -fuzzminimizetime 1x || exit; done
 
 bench: ## Samsa, Apache Kafka and others side by side; docs/bench.md. Flags of bench/ in BENCH, as BENCH="-quick" or BENCH="-only ^consume"
 	cd bench && go run . -docs ../docs $(BENCH)

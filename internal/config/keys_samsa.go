@@ -15,4 +15,5 @@ var ownRows = []row{
 	{"samsa.scrub.initial.delay.ms", Long, "600000", ReadOnly, atLeast(0), "How long after the start the background scrub begins to read."},
 	{"samsa.scrub.interval.ms", Long, "604800000", ReadOnly, atLeast(0), "How often the checksums of all sealed segments are checked in the background; 0: never."},
 	{"samsa.scrub.max.bytes.per.second", Long, "4194304", ReadOnly, atLeast(1), "How much the background scrub reads at most."},
+	{"samsa.tls.kernel", Boolean, "true", ReadOnly, nil, "Whether Linux encrypts for TLS 1.3 clients on other machines where it can, so that files are sent without a copy."},
 }

@@ -226,6 +226,16 @@ func (l Layers) ConnectionsPerIPOverrides() map[string]int {
 	return m
 }
 
+// ListenerLimit is a number that is set with a listener's prefix, where the bare key is a limit for all listeners together.
+func (l Layers) ListenerLimit(e Endpoint, key string) (limit int, ok bool) {
+	for _, layer := range []map[string]string{l.Broker, l.Cluster, l.Static.props} {
+		if v, err := BrokerKeys().Lookup(key).Parse(layer[e.Prefix()+key]); err == nil {
+			return int(v.Int), true
+		}
+	}
+	return 0, false
+}
+
 // LogDirs returns the data directories: log.dirs, or log.dir when that is not set.
 func (l Layers) LogDirs() []string {
 	if dirs := l.List("log.dirs"); len(dirs) > 0 {

@@ -17,6 +17,7 @@ type metrics struct {
 	topicSize, topicPartitions, topicHeld                   *prometheus.Desc
 	requests, connections, accepted, refused, invalid       *prometheus.Desc
 	logins                                                  *prometheus.Desc
+	throttled, throttledTime                                *prometheus.Desc
 	coordinators                                            coordinatorMetrics
 	share                                                   shareMetrics
 	scrub                                                   scrubMetrics
@@ -52,6 +53,8 @@ func newMetrics(n Node) *metrics {
 		refused:         desc("connections_refused_total", "Connections that were ended because their address had too many."),
 		invalid:         desc("connections_invalid_total", "Connections that were ended for what they sent."),
 		logins:          desc("logins_total", "TLS handshakes and SASL logins, renewals and ends of sessions.", "listener", "result"),
+		throttled:       desc("throttled_total", "Times that a client was found over a quota.", "quota"),
+		throttledTime:   desc("throttled_seconds_total", "How long those clients had to wait.", "quota"),
 		openFiles:       desc("log_files_open", "Files of logs that are open."),
 		maxOpenFiles:    desc("log_files_open_max", "How many files of logs are kept open at most."),
 		taskRuns:        desc("task_runs_total", "Runs of a background task.", "task"),
@@ -102,6 +105,10 @@ func (m *metrics) collect(out sink, c Counts) {
 	out.counter(m.invalid, float64(c.Invalid))
 	for _, l := range c.Logins {
 		out.counter(m.logins, float64(l.Count), l.Listener, l.Result)
+	}
+	for key, t := range c.Throttled {
+		out.counter(m.throttled, float64(t.Requests), key)
+		out.counter(m.throttledTime, t.Seconds, key)
 	}
 	m.coordinators.collect(out, c)
 	m.share.collect(out, c.Share)

@@ -1,6 +1,10 @@
 package console
 
-import "time"
+import (
+	"time"
+
+	"github.com/samsalog/samsa/internal/quota"
+)
 
 // Node is what the console shows. All methods may be called at any time, from before the logs are loaded until after
 // the broker has stopped.
@@ -59,6 +63,8 @@ type Counts struct {
 	GroupCoordinator GroupCounts
 	Transactions     TxnCounts
 	Coordinators     map[string]CoordinatorCounts
+	// Throttled are the waits that quotas have caused, by their keys.
+	Throttled map[string]quota.Throttled
 	// OpenFiles are the files of logs that are open, MaxOpenFiles how many may be.
 	OpenFiles, MaxOpenFiles int
 	Tasks                   []TaskCounts

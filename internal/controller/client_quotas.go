@@ -32,7 +32,7 @@ const wholeEpsilon = 1e-6
 func quotaLimit(e metadata.QuotaEntity, key string) (limit float64, whole bool) {
 	_, ip := e[ipEntity]
 	switch key {
-	case "connection_creation_rate":
+	case metadata.ConnectionRateQuota:
 		if ip {
 			return math.MaxInt32, true
 		}

@@ -11,10 +11,10 @@ import (
 	"github.com/samsalog/samsa/record"
 )
 
-// CreatePartitions answers a CreatePartitions request. Authorization and quotas are the caller's.
-func (c *Controller) CreatePartitions(req *kmsg.CreatePartitionsRequest) *kmsg.CreatePartitionsResponse {
+// CreatePartitions answers a CreatePartitions request. Authorization is the caller's.
+func (c *Controller) CreatePartitions(req *kmsg.CreatePartitionsRequest, budget Budget) *kmsg.CreatePartitionsResponse {
 	resp := req.ResponseKind().(*kmsg.CreatePartitionsResponse)
-	results, err := c.createPartitions(req)
+	results, err := c.createPartitions(req, budget)
 	if err != nil {
 		results = nil
 		for _, t := range req.Topics {
@@ -31,7 +31,7 @@ func partitionsAnswer(topic string, err *Error) kmsg.CreatePartitionsResponseTop
 	return t
 }
 
-func (c *Controller) createPartitions(req *kmsg.CreatePartitionsRequest) (answers []kmsg.CreatePartitionsResponseTopic, refused *Error) {
+func (c *Controller) createPartitions(req *kmsg.CreatePartitionsRequest, budget Budget) (answers []kmsg.CreatePartitionsResponseTopic, refused *Error) {
 	if err := timedOut(req.TimeoutMillis); err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (c *Controller) createPartitions(req *kmsg.CreatePartitionsRequest) (answer
 			case 0:
 				continue // answered
 			case 1:
-				more, err = c.morePartitions(i, t, maxRecordsPerOperation-len(records))
+				more, err = c.morePartitions(i, t, maxRecordsPerOperation-len(records), budget)
 			default:
 				count[t.Topic] = 0
 				err = refuse(kerr.InvalidRequest, "topic %q stands in the request %d times", t.Topic, n)
@@ -72,7 +72,7 @@ func (c *Controller) createPartitions(req *kmsg.CreatePartitionsRequest) (answer
 }
 
 // morePartitions returns the records that give a topic t.Count partitions, of which there may be room new ones.
-func (c *Controller) morePartitions(i *metadata.Image, t kmsg.CreatePartitionsRequestTopic, room int) ([]stored.Message, *Error) {
+func (c *Controller) morePartitions(i *metadata.Image, t kmsg.CreatePartitionsRequestTopic, room int, budget Budget) ([]stored.Message, *Error) {
 	topic := i.Topics.ByName(t.Topic)
 	if topic == nil {
 		return nil, &Error{Code: kerr.UnknownTopicOrPartition}
@@ -92,6 +92,9 @@ func (c *Controller) morePartitions(i *metadata.Image, t kmsg.CreatePartitionsRe
 	rf := len(topic.Partitions[0].Replicas)
 	replicas, err := c.moreReplicas(i, t, have, more, rf)
 	if err != nil {
+		return nil, err
+	}
+	if err := budget.spend(more); err != nil {
 		return nil, err
 	}
 	var out []stored.Message

@@ -9,10 +9,10 @@ import (
 	"github.com/samsalog/samsa/record"
 )
 
-// CreateTopics answers a CreateTopics request. Authorization and quotas are the caller's.
-func (c *Controller) CreateTopics(req *kmsg.CreateTopicsRequest) *kmsg.CreateTopicsResponse {
+// CreateTopics answers a CreateTopics request. Authorization is the caller's.
+func (c *Controller) CreateTopics(req *kmsg.CreateTopicsRequest, budget Budget) *kmsg.CreateTopicsResponse {
 	resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
-	results, err := c.createTopics(req)
+	results, err := c.createTopics(req, budget)
 	if err != nil {
 		// One answer for all: a request is one operation.
 		results = nil
@@ -40,11 +40,11 @@ func timedOut(timeoutMs int32) *Error {
 	return nil
 }
 
-func (c *Controller) createTopics(req *kmsg.CreateTopicsRequest) (results []kmsg.CreateTopicsResponseTopic, refused *Error) {
+func (c *Controller) createTopics(req *kmsg.CreateTopicsRequest, budget Budget) (results []kmsg.CreateTopicsResponseTopic, refused *Error) {
 	if err := timedOut(req.TimeoutMillis); err != nil {
 		return nil, err
 	}
-	n := newTopics(c)
+	n := newTopics(c, budget)
 	_, err := c.update(func(i *metadata.Image, _ record.Offset) ([]stored.Message, error) {
 		n.image = i
 		results = n.all(req.Topics)
@@ -74,7 +74,7 @@ func (c *Controller) CreateTopic(name string, partitions int32, rf int16, config
 	for k, v := range configs {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: k, Value: &v})
 	}
-	n := newTopics(c)
+	n := newTopics(c, nil)
 	_, err := c.o.Store.Update(func(i *metadata.Image, _ record.Offset) ([]stored.Message, error) {
 		n.image = i
 		if i.Topics.ByName(name) != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // DeleteTopics answers a DeleteTopics request, by names or (v6+) by names and ids. Authorization is the caller's.
-func (c *Controller) DeleteTopics(req *kmsg.DeleteTopicsRequest) *kmsg.DeleteTopicsResponse {
+func (c *Controller) DeleteTopics(req *kmsg.DeleteTopicsRequest, budget Budget) *kmsg.DeleteTopicsResponse {
 	resp := req.ResponseKind().(*kmsg.DeleteTopicsResponse)
 	asked := req.Topics
 	if req.Version < 6 {
@@ -19,7 +19,7 @@ func (c *Controller) DeleteTopics(req *kmsg.DeleteTopicsRequest) *kmsg.DeleteTop
 			asked = append(asked, kmsg.DeleteTopicsRequestTopic{Topic: &name})
 		}
 	}
-	d, err := c.deleteTopics(req, asked)
+	d, err := c.deleteTopics(req, asked, budget)
 	if err != nil {
 		for _, t := range asked {
 			resp.Topics = append(resp.Topics, deleteAnswer(t.Topic, t.TopicID, err))
@@ -48,7 +48,7 @@ func (d *deletion) answer(name *string, id record.UUID, err *Error) {
 	d.answers = append(d.answers, deleteAnswer(name, id, err))
 }
 
-func (c *Controller) deleteTopics(req *kmsg.DeleteTopicsRequest, asked []kmsg.DeleteTopicsRequestTopic) (*deletion, *Error) {
+func (c *Controller) deleteTopics(req *kmsg.DeleteTopicsRequest, asked []kmsg.DeleteTopicsRequestTopic, budget Budget) (*deletion, *Error) {
 	if !c.o.Config.Layers().Bool("delete.topic.enable") {
 		if req.Version < 3 {
 			return nil, refuse(kerr.InvalidRequest, "topic deletion is disabled")
@@ -67,8 +67,10 @@ func (c *Controller) deleteTopics(req *kmsg.DeleteTopicsRequest, asked []kmsg.De
 		}
 		var out []stored.Message
 		for _, t := range topics {
-			d.answer(&t.Name, t.ID, nil)
-			out = append(out, &stored.RemoveTopicRecord{TopicID: t.ID})
+			refused := budget.spend(len(t.Partitions))
+			if d.answer(&t.Name, t.ID, refused); refused == nil {
+				out = append(out, &stored.RemoveTopicRecord{TopicID: t.ID})
+			}
 		}
 		return out, nil
 	})

@@ -164,5 +164,5 @@ func TestQuotasAndCredentialsOutliveARestart(t *testing.T) {
 func (n *node) drop(name string) error {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.Version, req.TopicNames = 1, []string{name}
-	return kerr.ErrorForCode(n.c.DeleteTopics(req).Topics[0].ErrorCode)
+	return kerr.ErrorForCode(n.c.DeleteTopics(req, nil).Topics[0].ErrorCode)
 }

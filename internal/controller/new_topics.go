@@ -15,6 +15,7 @@ import (
 // newTopicsRun creates the topics of one request, in the order of ReplicationControlManager.createTopics.
 type newTopicsRun struct {
 	c       *Controller
+	budget  Budget
 	layers  config.Layers
 	image   *metadata.Image
 	records []stored.Message
@@ -25,8 +26,8 @@ type newTopicsRun struct {
 	refused *Error
 }
 
-func newTopics(c *Controller) *newTopicsRun {
-	return &newTopicsRun{c: c, layers: c.o.Config.Layers(), created: map[string]string{}, errors: map[string]*Error{}}
+func newTopics(c *Controller, budget Budget) *newTopicsRun {
+	return &newTopicsRun{c: c, budget: budget, layers: c.o.Config.Layers(), created: map[string]string{}, errors: map[string]*Error{}}
 }
 
 // all answers each name once. Records of the topics that can be created are collected.
@@ -94,6 +95,9 @@ func (n *newTopicsRun) one(t kmsg.CreateTopicsRequestTopic) (out kmsg.CreateTopi
 	}
 	replicas, err := n.replicas(t)
 	if err != nil {
+		return out, err
+	}
+	if err := n.budget.spend(len(replicas)); err != nil {
 		return out, err
 	}
 	id, randErr := record.NewUUID(n.c.o.Rand)

@@ -108,11 +108,11 @@ func (n *node) ask(q question, ids map[string]record.UUID) kmsg.Response {
 	var resp kmsg.Response
 	switch r := back.(type) {
 	case *kmsg.CreateTopicsRequest:
-		resp = n.c.CreateTopics(r)
+		resp = n.c.CreateTopics(r, nil)
 	case *kmsg.DeleteTopicsRequest:
-		resp = n.c.DeleteTopics(r)
+		resp = n.c.DeleteTopics(r, nil)
 	case *kmsg.CreatePartitionsRequest:
-		resp = n.c.CreatePartitions(r)
+		resp = n.c.CreatePartitions(r, nil)
 	}
 	if resp.GetVersion() != q.Version {
 		n.t.Fatalf("%s: the answer has version %d", q.Q, resp.GetVersion())

@@ -42,8 +42,13 @@ func (h *Handler) fetch(ctx context.Context, r *wire.Request) wire.Reply {
 	if f.replica >= 0 {
 		f.iso = storage.LogEnd
 	}
-	f.maxBytes = min(int(req.MaxBytes), h.deps.Config().Int("fetch.max.bytes"))
+	account := h.account(r)
+	f.maxBytes = min(int(req.MaxBytes), h.deps.Config().Int("fetch.max.bytes"), account.LargestFetch())
 	f.run(ctx, min(int(req.MinBytes), f.maxBytes), time.Duration(req.MaxWaitMillis)*time.Millisecond)
+	if wait := chargeFetch(account, r, f.results); wait > 0 {
+		f.releaseAll()
+		return wire.Reply{Pieces: encodeFetch(r.Version, sess.withhold()), Throttle: wait}
+	}
 	answer := sess.finish(f.results)
 	if r.Version >= fetchEndpoints && f.replica < 0 {
 		answer.endpoints = f.endpoints(answer)

@@ -3,12 +3,14 @@ package handler
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/quota"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 )
@@ -190,6 +192,7 @@ func (c *metadataCall) find(name string) *metadata.Topic {
 	c.image = c.h.deps.Metadata.Image()
 	if t = c.image.Topics.ByName(name); t != nil {
 		c.made = append(c.made, name)
+		c.h.account(c.r).Charge(quota.Mutations, time.Now(), float64(len(t.Partitions))) // later requests wait for it
 	}
 	return t
 }

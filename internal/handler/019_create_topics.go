@@ -11,7 +11,8 @@ import (
 // createTopics has the controller create topics.
 func (h *Handler) createTopics(_ context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.CreateTopicsRequest)
-	resp := h.deps.Controller.CreateTopics(req)
+	m := h.mutations(r, createTopicsStrict)
+	resp := h.deps.Controller.CreateTopics(req, m.pay)
 	if !req.ValidateOnly {
 		var made []string
 		for _, t := range resp.Topics {
@@ -21,5 +22,5 @@ func (h *Handler) createTopics(_ context.Context, r *wire.Request) wire.Reply {
 		}
 		h.tellMade(r, "CreateTopics", made)
 	}
-	return wire.Reply{Body: resp}
+	return wire.Reply{Body: resp, Throttle: m.wait}
 }

@@ -10,5 +10,7 @@ import (
 
 // deleteTopics has the controller delete topics, by name or by id.
 func (h *Handler) deleteTopics(_ context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Controller.DeleteTopics(r.Body.(*kmsg.DeleteTopicsRequest))}
+	m := h.mutations(r, deleteTopicsStrict)
+	resp := h.deps.Controller.DeleteTopics(r.Body.(*kmsg.DeleteTopicsRequest), m.pay)
+	return wire.Reply{Body: resp, Throttle: m.wait}
 }

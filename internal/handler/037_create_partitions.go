@@ -10,5 +10,7 @@ import (
 
 // createPartitions has the controller add partitions to topics.
 func (h *Handler) createPartitions(_ context.Context, r *wire.Request) wire.Reply {
-	return wire.Reply{Body: h.deps.Controller.CreatePartitions(r.Body.(*kmsg.CreatePartitionsRequest))}
+	m := h.mutations(r, createPartitionsStrict)
+	resp := h.deps.Controller.CreatePartitions(r.Body.(*kmsg.CreatePartitionsRequest), m.pay)
+	return wire.Reply{Body: resp, Throttle: m.wait}
 }

@@ -116,7 +116,7 @@ func shareForgotten(req *kmsg.ShareFetchRequest) []share.Part {
 func (s *shareCall) fetchRequest(ctx context.Context, req *kmsg.ShareFetchRequest, parts []share.Part) share.FetchRequest {
 	return share.FetchRequest{
 		Group: s.group, Member: s.member, Parts: parts, Find: s.find, Epoch: req.ShareSessionEpoch,
-		MinBytes: int(req.MinBytes), MaxBytes: min(int(req.MaxBytes), s.h.deps.Config().Int("fetch.max.bytes")),
+		MinBytes: int(req.MinBytes), MaxBytes: min(int(req.MaxBytes), s.h.deps.Config().Int("fetch.max.bytes"), s.h.account(s.r).LargestFetch()),
 		MaxWait: time.Duration(req.MaxWaitMillis) * time.Millisecond, MaxRecords: int(req.MaxRecords), BatchSize: int(req.BatchSize),
 		Mode: window.Mode(req.ShareAcquireMode),
 		Wait: func(done <-chan struct{}, timeout time.Duration) bool { return s.r.Wait(ctx, done, timeout) },

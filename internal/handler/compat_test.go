@@ -101,6 +101,7 @@ func TestListedVersionsAreKafkas(t *testing.T) {
 	for key, r := range new(Handler).table() {
 		k, ok := kafka[key]
 		switch {
+		case !ok && r.unlisted:
 		case !ok:
 			t.Errorf("%s (%d) is served; Kafka does not list it", kmsg.NameForKey(key), key)
 		case r.listed != k[0] || r.max > k[1] || r.max < r.listed:

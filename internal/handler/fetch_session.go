@@ -307,6 +307,20 @@ func (c *fetchContext) finish(results []*fetchResult) *fetchAnswer {
 	return a
 }
 
+// withhold is finish with an empty answer: the session remembers nothing as told, and one that was about to open does not.
+func (c *fetchContext) withhold() *fetchAnswer {
+	if c.session == nil {
+		return &fetchAnswer{}
+	}
+	c.cache.mu.Lock()
+	defer c.cache.mu.Unlock()
+	if c.session.busy = false; c.incremental {
+		return &fetchAnswer{sessionID: c.session.id}
+	}
+	delete(c.cache.mu.byID, c.session.id)
+	return &fetchAnswer{}
+}
+
 // news reports whether the client does not yet know what r says, and remembers that it will.
 func (p *fetchPart) news(r *fetchResult) bool {
 	if r.code != 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/samsalog/samsa/internal/group"
 	"github.com/samsalog/samsa/internal/loglevel"
 	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/quota"
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/share"
 	sharestate "github.com/samsalog/samsa/internal/share/coordinator"
@@ -31,6 +32,8 @@ type Deps struct {
 	CheckConfig func(config.Layers) error
 	// Share hands records out to share groups.
 	Share *share.Manager
+	// Quotas knows what clients have used; nil throttles none.
+	Quotas *quota.Ledger
 	// LogDirs are the node's log directories with what they hold.
 	LogDirs *logdir.Manager
 	// Transactions coordinates transactions and gives out producer ids.
@@ -94,6 +97,7 @@ func (h *Handler) Handle(ctx context.Context, r *wire.Request) wire.Reply {
 	}
 	dropRepeats(r.Body)
 	reply := route.serve(ctx, r)
+	h.throttle(r, &reply)
 	if reply.Body != nil && told(r.Key) {
 		h.tellRefusal(r, refusalIn(reply.Body))
 	}

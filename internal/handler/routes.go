@@ -14,8 +14,10 @@ type route struct {
 	min, max int16
 	// listed is the oldest version that ApiVersions names; max is the newest in both.
 	listed int16
-	serve  serveFunc
-	rights guard
+	// unlisted keeps the API out of ApiVersions.
+	unlisted bool
+	serve    serveFunc
+	rights   guard
 }
 
 type serveFunc func(context.Context, *wire.Request) wire.Reply
@@ -96,6 +98,8 @@ func (h *Handler) table() map[int16]route {
 		66: same(0, 2, h.listTransactions, guard{visible(acl.TransactionalID)}),
 		68: same(0, 1, h.consumerGroupHeartbeat, guard{needs(acl.Read, acl.Group), subscribedTopics}),
 		69: same(0, 1, h.consumerGroupDescribe, guard{each(acl.Describe, acl.Group), assignedTopics}),
+		71: {unlisted: true, serve: h.getTelemetrySubscriptions, rights: forAnybody},
+		72: {unlisted: true, serve: h.pushTelemetry, rights: forAnybody},
 		74: same(0, 1, h.listConfigResources, guard{needs(acl.DescribeConfigs, acl.Cluster)}),
 		75: same(0, 0, h.describeTopicPartitions, asksItself),
 		76: same(1, 1, h.shareGroupHeartbeat, guard{needs(acl.Read, acl.Group), subscribedTopics}),

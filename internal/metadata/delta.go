@@ -11,6 +11,8 @@ type Delta struct {
 	ChangedPartitions []ChangedPartition
 	ChangedConfigs    []ConfigResource
 	Features, Brokers bool
+	// AddressQuotas: a ConnectionRateQuota was set or removed.
+	AddressQuotas bool
 }
 
 // ChangedPartition names a partition of a topic in the newer image.
@@ -27,7 +29,7 @@ type Publisher interface {
 
 // between looks up in both images what t names.
 func (t *touched) between(before, after *Image) *Delta {
-	d := &Delta{Features: t.features, Brokers: t.brokers}
+	d := &Delta{Features: t.features, Brokers: t.brokers, AddressQuotas: t.addressQuotas}
 	topics := map[partitionKey]bool{}
 	for _, id := range t.topics {
 		key := partitionKey{id, -1}

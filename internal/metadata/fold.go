@@ -26,6 +26,7 @@ type touched struct {
 	partitions        []partitionKey
 	configs           []ConfigResource
 	features, brokers bool
+	addressQuotas     bool
 }
 
 type partitionKey struct {

@@ -49,6 +49,9 @@ func aclOf(m *stored.AccessControlEntryRecord) acl.Entry {
 }
 
 func (f *fold) quota(m *stored.ClientQuotaRecord) {
+	if f.touched != nil && m.Key == ConnectionRateQuota {
+		f.touched.addressQuotas = true
+	}
 	key := entityKey(m.Entity)
 	old, _ := f.img.quotas.get(key)
 	next := &quota{entity: m.Entity, values: map[string]float64{}}

@@ -27,6 +27,12 @@ func (e QuotaEntity) Data() []stored.ClientQuotaRecordEntityData {
 	return out
 }
 
+// ConnectionRateQuota is the key of the one quota that addresses have.
+const ConnectionRateQuota = "connection_creation_rate"
+
+// HasClientQuotas reports whether any entity has a quota.
+func (i *Image) HasClientQuotas() bool { return i.quotas.len() > 0 }
+
 // ClientQuotas yields entities with their limits by quota key, in a stable order. The maps must not be changed.
 func (i *Image) ClientQuotas() iter.Seq2[QuotaEntity, map[string]float64] {
 	return func(yield func(QuotaEntity, map[string]float64) bool) {

@@ -56,13 +56,18 @@ func advertised(ls config.Listeners, bind door, l net.Listener) *wire.Listener {
 // serve accepts clients on all listeners.
 func (n *Node) serve(context.Context) error {
 	l := n.current()
+	n.quotas = newLedger(l)
 	h := handler.New(handler.Deps{
 		Config: n.current, CheckConfig: n.checkKeys, Metadata: n.store, Controller: n.ctl, Replicas: n.replicas, Groups: n.groups, LogDirs: n.dirs,
 		Transactions: n.txns, CreateOffsetsTopic: n.createOffsetsTopic, CreateTransactionsTopic: n.createTransactionsTopic,
 		Share: n.share, ShareState: n.shareState, CreateShareStateTopic: n.createShareStateTopic, Authorizer: n.authorizer,
-		Logger: n.room("handler"), Levels: &n.levels, NodeID: n.nodeID(), ReadOnly: n.readOnly,
+		Logger: n.room("handler"), Levels: &n.levels, NodeID: n.nodeID(), ReadOnly: n.readOnly, Quotas: n.quotas,
 	})
-	n.server = wire.NewServer(wire.Options{Handler: h, Logger: n.room("wire"), Limits: n.limits(l), Gone: n.clientGone, Observe: n.requestObserver()})
+	n.server = wire.NewServer(wire.Options{
+		Handler: h, Logger: n.room("wire"), Limits: n.limits(l), Gone: n.clientGone, Observe: n.requestObserver(),
+		Send: wire.Send{KernelTLS: l.Bool("samsa.tls.kernel")},
+	})
+	n.limitConnections()
 	n.undos = append(n.undos, n.Disconnect)
 	for i, ln := range n.bound {
 		at := n.listeners[i]
@@ -79,7 +84,7 @@ func (n *Node) serve(context.Context) error {
 func (n *Node) limits(l config.Layers) wire.Limits {
 	return wire.Limits{
 		MaxRequestBytes: l.Int("socket.request.max.bytes"), IdleTimeout: l.Duration("connections.max.idle.ms"),
-		MaxConnections: min(l.Int("max.connections"), n.descriptors().connections), MaxConnectionsPerIP: l.Int("max.connections.per.ip"), PerIP: l.ConnectionsPerIPOverrides(),
+		MaxConnections:  n.descriptors().connections,
 		QueuedBytes:     l.Int64("queued.max.request.bytes"),
 		SendBufferBytes: socketBuffer(l, "socket.send.buffer.bytes"), ReceiveBufferBytes: socketBuffer(l, "socket.receive.buffer.bytes"),
 		LoginTimeout: l.Duration("samsa.login.timeout.ms"), FailedLoginDelay: l.Duration("connection.failed.authentication.delay.ms"),

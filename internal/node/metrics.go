@@ -107,6 +107,7 @@ func (v view) Counts() console.Counts {
 	}
 	v.countCoordinators(&c)
 	c.Share = v.countShares()
+	c.Throttled = v.quotas.Throttled()
 	c.Scrub = v.countScrub()
 	c.Logins = v.countLogins()
 	for _, t := range v.dirs.Tasks() {

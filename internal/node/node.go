@@ -18,6 +18,7 @@ import (
 	"github.com/samsalog/samsa/internal/group"
 	"github.com/samsalog/samsa/internal/loglevel"
 	"github.com/samsalog/samsa/internal/metadata"
+	"github.com/samsalog/samsa/internal/quota"
 	"github.com/samsalog/samsa/internal/replica"
 	sharegroup "github.com/samsalog/samsa/internal/share"
 	sharestate "github.com/samsalog/samsa/internal/share/coordinator"
@@ -63,6 +64,7 @@ type Node struct {
 	share      *sharegroup.Manager
 	letters    *deadletter.Writer
 	scrub      *scrub.Scrubber // nil when it is turned off
+	quotas     *quota.Ledger
 	server     *wire.Server
 	bound      []net.Listener
 	// listeners and doors describe bound, one for one.

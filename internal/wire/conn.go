@@ -38,6 +38,9 @@ type conn struct {
 	// broken is set by one of them that ends the connection.
 	broken  atomic.Bool
 	session session
+	// used is when the last request came, silentUntil the end of a throttle; both are safe anywhere.
+	used        atomic.Int64
+	silentUntil atomic.Pointer[time.Time]
 	// dismissed is set, by any goroutine, when a login is cut short.
 	dismissed atomic.Pointer[denial]
 }
@@ -53,6 +56,7 @@ func newConn(s *Server, nc net.Conn, info *Listener) *conn {
 	c.client.IP, _ = netip.ParseAddr(ip) // a pipe has none
 	c.loopback = c.client.IP.IsLoopback()
 	c.in.c, c.out.c = c, c
+	c.used.Store(time.Now().UnixNano())
 	c.ctx, c.cancel = context.WithCancel(s.base)
 	return c
 }
@@ -82,7 +86,7 @@ func (c *conn) serve() {
 	if !c.greet() {
 		return
 	}
-	for {
+	for c.keepSilence() {
 		frame, err := c.in.next()
 		if err != nil {
 			c.ended(err)
@@ -191,9 +195,10 @@ func (c *conn) one(frame []byte, now time.Time) bool {
 		return false
 	}
 	c.s.stats.count(h.key, h.version)
+	c.used.Store(now.UnixNano())
 	c.request = Request{
 		Key: h.key, Version: h.version, CorrelationID: h.correlationID, ClientID: h.clientID,
-		Client: &c.client, Listener: c.listener, Body: req, Received: now, conn: c,
+		Client: &c.client, Listener: c.listener, Body: req, Bytes: len(frame), Received: now, conn: c,
 	}
 	handle := c.handle
 	switch {
@@ -202,10 +207,10 @@ func (c *conn) one(frame []byte, now time.Time) bool {
 		handle = c.outgrown
 	case overlap:
 		err := c.flush() // what is held back does not wait for a slow request
-		c.overlap(len(frame))
+		c.overlap()
 		return err == nil
 	}
-	ok := c.answer(&c.request, len(frame), handle)
+	ok := c.answer(&c.request, handle)
 	c.request.Body = nil
 	clear(c.produce.Topics) // they refer to the frame
 	return ok
@@ -224,12 +229,13 @@ func (c *conn) requestFor(key int16) kmsg.Request {
 }
 
 // answer has a request handled and sends the reply.
-func (c *conn) answer(r *Request, size int, handle func(*Request) Reply) bool {
+func (c *conn) answer(r *Request, handle func(*Request) Reply) bool {
 	begun := c.since(r)
 	reply := handle(r)
 	defer releaseAll(reply.Pieces)
 	r.awaitWire()
 	c.noteSlow(reply.Slow)
+	c.throttle(reply.Throttle)
 	handled := c.since(r)
 	sent, err := 0, error(nil)
 	if !reply.Close {
@@ -245,7 +251,7 @@ func (c *conn) answer(r *Request, size int, handle func(*Request) Reply) bool {
 	}
 	if c.s.o.Observe != nil {
 		c.s.o.Observe(Observation{
-			Key: r.Key, Version: r.Version, Listener: r.Listener, RequestBytes: size, ReplyBytes: sent,
+			Key: r.Key, Version: r.Version, Listener: r.Listener, RequestBytes: r.Bytes, ReplyBytes: sent,
 			Queued: begun, Handled: handled - begun - r.waited, Waited: r.waited, Sent: c.since(r) - handled,
 		})
 	}

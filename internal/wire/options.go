@@ -40,14 +40,9 @@ type Limits struct {
 	// IdleTimeout ends a connection on which no byte moved for that long (connections.max.idle.ms);
 	// negative: never.
 	IdleTimeout time.Duration
-	// MaxConnections is how many connections the server holds at once over all listeners (max.connections);
+	// MaxConnections is how many connections the server has descriptors for, whatever its Admission allows;
 	// at the limit accepting waits. 0: no limit.
 	MaxConnections int
-	// MaxConnectionsPerIP ends further connections of an address at once (max.connections.per.ip). 0: no limit.
-	MaxConnectionsPerIP int
-	// PerIP overrides MaxConnectionsPerIP for single addresses, in text without a port
-	// (max.connections.per.ip.overrides).
-	PerIP map[string]int
 	// SendBufferBytes and ReceiveBufferBytes set the socket buffers (socket.send.buffer.bytes,
 	// socket.receive.buffer.bytes); 0 or negative leaves them to the system.
 	SendBufferBytes, ReceiveBufferBytes int
@@ -84,6 +79,8 @@ type Send struct {
 	// SendfileFrom is the smallest region, in bytes, that RegionsAuto leaves to the kernel; 0 is
 	// DefaultSendfileFrom.
 	SendfileFrom int
+	// KernelTLS lets the kernel encrypt, if it can, where it would send regions without TLS.
+	KernelTLS bool
 }
 
 func (l Limits) withDefaults() Limits {

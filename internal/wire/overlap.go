@@ -94,7 +94,7 @@ func (c *conn) drain(n int) {
 }
 
 // overlap hands c.request, with the frame that it refers to, to a goroutine of its own.
-func (c *conn) overlap(size int) {
+func (c *conn) overlap() {
 	c.drain(maxOverlapping - 1)
 	o := &overlapping{request: c.request, produce: c.produce, passed: make(chan struct{}), ended: make(chan struct{})}
 	o.request.Body, o.request.overlap = &o.produce, o
@@ -108,13 +108,13 @@ func (c *conn) overlap(size int) {
 		defer func() {
 			if o.produce.Topics = nil; !ok {
 				c.broken.Store(true)
-				c.nc.Close()
+				c.raw.Close()
 			}
 			c.s.pools.put(frame)
 			close(o.ended)
 		}()
 		defer c.contain(&o.request.ClientID)
-		ok = c.answer(&o.request, size, c.handle)
+		ok = c.answer(&o.request, c.handle)
 		ok = c.out.flush() == nil && ok
 	}()
 }

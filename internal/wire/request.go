@@ -66,7 +66,9 @@ type Request struct {
 	Client   *Client
 	Listener *Listener
 	// Body is the kmsg request of Key with Version set.
-	Body     kmsg.Request
+	Body kmsg.Request
+	// Bytes is the size of the frame without its prefix.
+	Bytes    int
 	Received time.Time
 	conn     *conn
 	overlap  *overlapping
@@ -74,6 +76,12 @@ type Request struct {
 }
 
 func (r *Request) waitedSince(t time.Time) { r.waited += time.Since(t) }
+
+// Busy is how long the request was worked on until now, without its waits.
+func (r *Request) Busy(now time.Time) time.Duration { return now.Sub(r.Received) - r.waited }
+
+// BeforeLogin reports whether the Client's principal is not known yet.
+func (r *Request) BeforeLogin() bool { return r.Listener.SASL != nil && r.Client.Proof == NoProof }
 
 // Complain logs something about the client of the request, unless the same kind was logged about it a moment ago. kind
 // must come from a small set.
@@ -98,6 +106,8 @@ type Reply struct {
 	// Slow says that a Produce computed or waited for long, so that the connection's next ones should overlap. A Handler that
 	// sets it must call Request.AwaitTurn in every Produce.
 	Slow bool
+	// Throttle is how long no further request of the connection is taken after this reply.
+	Throttle time.Duration
 }
 
 // Piece is a part of an encoded body: bytes, then the region's bytes.

@@ -21,7 +21,11 @@ func (o *outbound) sendfile(g *vfs.Region) (bool, error) {
 	if !ok {
 		return false, nil
 	}
-	tcp, ok := o.c.nc.(*net.TCPConn)
+	nc := o.c.nc
+	if s, ok := nc.(secured); ok && s.under.inKernel {
+		nc = o.c.raw
+	}
+	tcp, ok := nc.(*net.TCPConn)
 	if !ok {
 		return false, nil
 	}

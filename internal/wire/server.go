@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -19,8 +21,10 @@ type Server struct {
 	peers   complaints
 
 	strangers strangers
-	// slots holds one token per open connection when max.connections is set; nil otherwise.
-	slots chan struct{}
+	// noKernelTLS is set once the kernel has said that it has none.
+	noKernelTLS atomic.Bool
+	// room is told when a connection that waits to be admitted may have its turn; its lock is mu.
+	room sync.Cond
 	// queued is the budget of Limits.QueuedBytes; nil without one.
 	queued *semaphore.Weighted
 	// base ends when the server stops: it is the parent of every connection's context.
@@ -32,8 +36,13 @@ type Server struct {
 		sync.Mutex
 		listeners map[net.Listener]struct{}
 		open      map[*conn]struct{}
-		perIP     map[string]int
-		stopping  bool
+		admission Admission
+		// perIP and perListener count those that are open, held those that are about to be turned away.
+		perIP, perListener map[string]int
+		held               int
+		atListener         arrivals[string]
+		fromAddress        arrivals[netip.Addr]
+		stopping           bool
 	}
 }
 
@@ -47,15 +56,13 @@ func NewServer(o Options) *Server {
 	s := &Server{o: o, schemas: loadSchemas()}
 	s.peers.log = o.Logger
 	s.base, s.stop = context.WithCancel(context.Background())
-	if n := o.Limits.MaxConnections; n > 0 {
-		s.slots = make(chan struct{}, n)
-	}
+	s.room.L = &s.mu
 	if n := o.Limits.QueuedBytes; n > 0 {
 		s.queued = semaphore.NewWeighted(max(n, int64(o.Limits.MaxRequestBytes)+sizeBytes))
 	}
 	s.mu.listeners = make(map[net.Listener]struct{})
 	s.mu.open = make(map[*conn]struct{})
-	s.mu.perIP = make(map[string]int)
+	s.mu.perIP, s.mu.perListener = make(map[string]int), make(map[string]int)
 	return s
 }
 
@@ -71,16 +78,12 @@ func (s *Server) Serve(l net.Listener, info *Listener) error {
 	defer l.Close()
 	var pause backoff
 	for {
-		if !s.takeSlot(info) {
-			return nil
-		}
 		nc, err := l.Accept()
 		if err == nil {
 			pause = 0
-			s.admit(nc, info)
+			s.admit(newConn(s, nc, info))
 			continue
 		}
-		s.freeSlot()
 		if s.base.Err() != nil {
 			return nil
 		}
@@ -89,7 +92,7 @@ func (s *Server) Serve(l net.Listener, info *Listener) error {
 		}
 		wait := pause.next()
 		s.peers.about(info.Name, "accept", "cannot accept connections, trying again", "listener", info.Name, "error", err, "pause", wait)
-		s.sleep(wait)
+		waitFor(s.base, nil, wait)
 	}
 }
 
@@ -99,87 +102,6 @@ type backoff time.Duration
 func (b *backoff) next() time.Duration {
 	*b = min(max(2**b, backoff(5*time.Millisecond)), backoff(time.Second))
 	return time.Duration(*b)
-}
-
-// sleep waits for d or for the server to stop.
-func (s *Server) sleep(d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-s.base.Done():
-	}
-}
-
-// takeSlot waits until another connection is allowed; false when the server stops.
-func (s *Server) takeSlot(info *Listener) bool {
-	if s.slots == nil {
-		return s.base.Err() == nil
-	}
-	select {
-	case s.slots <- struct{}{}:
-		return true
-	default:
-		s.peers.about(info.Name, "slots", "as many connections are open as may be, further ones wait", "listener", info.Name, "limit", cap(s.slots))
-	}
-	select {
-	case s.slots <- struct{}{}:
-		return true
-	case <-s.base.Done():
-		return false
-	}
-}
-
-func (s *Server) freeSlot() {
-	if s.slots != nil {
-		<-s.slots
-	}
-}
-
-// admit starts to serve a connection, or ends it when its address has too many.
-func (s *Server) admit(nc net.Conn, info *Listener) {
-	c := newConn(s, nc, info)
-	s.mu.Lock()
-	limit := s.limitFor(c.ip)
-	full := limit > 0 && s.mu.perIP[c.ip] >= limit
-	if s.mu.stopping || full {
-		s.mu.Unlock()
-		if full {
-			s.stats.refused.Add(1)
-			s.peers.about(c.ip, "per ip", "too many connections from one address, connection closed", "client", c.client.Addr, "limit", limit)
-		}
-		nc.Close()
-		c.cancel()
-		s.freeSlot()
-		return
-	}
-	s.mu.perIP[c.ip]++
-	s.mu.open[c] = struct{}{}
-	s.conns.Add(1)
-	s.mu.Unlock()
-	s.stats.accepted.Add(1)
-	s.stats.connections.Add(1)
-	go c.serve()
-}
-
-func (s *Server) limitFor(ip string) int {
-	if n, ok := s.o.Limits.PerIP[ip]; ok {
-		return n
-	}
-	return s.o.Limits.MaxConnectionsPerIP
-}
-
-// release forgets a connection that has ended.
-func (s *Server) release(c *conn) {
-	s.mu.Lock()
-	delete(s.mu.open, c)
-	if s.mu.perIP[c.ip]--; s.mu.perIP[c.ip] <= 0 {
-		delete(s.mu.perIP, c.ip)
-	}
-	s.mu.Unlock()
-	s.stats.connections.Add(-1)
-	s.freeSlot()
-	s.conns.Done()
 }
 
 func (s *Server) addListener(l net.Listener) bool {
@@ -208,6 +130,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.mu.stopping = true
 	s.stop()
+	s.room.Broadcast()
 	for l := range s.mu.listeners {
 		l.Close()
 	}

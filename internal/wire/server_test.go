@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"net"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -214,7 +215,8 @@ func TestMaxConnections(t *testing.T) {
 
 func TestMaxConnectionsPerIP(t *testing.T) {
 	log := &logBuffer{}
-	s, addr := start(t, Options{Handler: handlerFunc(plain), Logger: log.logger(), Limits: Limits{MaxConnectionsPerIP: 5, PerIP: map[string]int{"127.0.0.1": 1}}})
+	s, addr := start(t, Options{Handler: handlerFunc(plain), Logger: log.logger()})
+	s.SetAdmission(Admission{OpenFrom: map[netip.Addr]int{{}: 5, netip.MustParseAddr("127.0.0.1"): 1}})
 	a := dial(t, addr)
 	a.ask(kmsg.NewPtrMetadataRequest(), 4, 1)
 	if b := dial(t, addr); !b.closed() {

@@ -36,7 +36,7 @@ type Stats struct {
 	Requests []RequestCount
 	// Connections are those open now.
 	Connections int64
-	// Accepted counts connections that were served, Refused those ended by max.connections.per.ip.
+	// Accepted counts connections that were served, Refused those ended by a limit on their address.
 	Accepted, Refused uint64
 	// Invalid counts connections that were ended for what they sent.
 	Invalid uint64

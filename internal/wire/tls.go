@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
+	"math"
 )
 
 // Keys are those of a TLS listener.
@@ -17,16 +17,21 @@ type Keys interface {
 
 // handshake puts TLS between the socket and the requests.
 func (c *conn) handshake() error {
-	under := &socket{Conn: c.raw, stranger: c}
-	secured := tls.Server(under, c.listener.Keys.Config())
-	if err := secured.Handshake(); err != nil {
+	under, config := &socket{Conn: c.raw, pools: &c.s.pools, stranger: c}, c.listener.Keys.Config()
+	var handOver func(suite uint16) bool
+	if c.s.o.Send.KernelTLS && c.out.useSendfile(math.MaxInt) {
+		config, handOver = c.offerToKernel(config)
+	}
+	over := tls.Server(under, config)
+	if err := over.Handshake(); err != nil {
 		return under.failed(err)
 	}
-	c.nc, under.stranger = secured, nil
+	state := over.ConnectionState()
+	c.nc, under.stranger = secured{over, under}, nil
+	under.inKernel = handOver != nil && handOver(state.CipherSuite)
 	if c.listener.SASL != nil {
 		return nil // a certificate names nobody here
 	}
-	state := secured.ConnectionState()
 	principal, err := c.listener.Keys.Principal(state)
 	if err != nil {
 		return &denial{reason: err.Error()}
@@ -35,23 +40,6 @@ func (c *conn) handshake() error {
 		c.client.Proof = ByCertificate
 	}
 	return nil
-}
-
-// socket is what TLS reads and writes.
-type socket struct {
-	net.Conn
-	// stranger is charged with what has arrived, which crypto/tls may be holding; nil after the handshake.
-	stranger *conn
-	arrived  int
-}
-
-func (s *socket) Read(b []byte) (int, error) {
-	n, err := s.Conn.Read(b)
-	if c := s.stranger; c != nil {
-		s.arrived += n
-		c.s.strangers.charge(c, s.arrived)
-	}
-	return n, err
 }
 
 // unexpectedMessage is the fatal alert by which clients such as librdkafka tell their users that a port wants TLS.
