@@ -20,7 +20,7 @@ const drainVersion = 12
 func (j Job) drain(ctx context.Context) (Result, error) {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(int16(kmsg.Fetch), drainVersion)
-	cl, err := kgo.NewClient(kgo.SeedBrokers(j.Addr), kgo.MaxVersions(versions))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(j.Addr), kgo.Dialer(j.dial), kgo.MaxVersions(versions))
 	if err != nil {
 		return Result{}, fmt.Errorf("client: %w", err)
 	}

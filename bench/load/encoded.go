@@ -13,6 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// EncodedClientID is that of requests that are encoded once.
+const EncodedClientID = "encoded"
+
 // encodedVersion is the version of Produce that encoded clients speak: flexible, topics by name, known to every peer.
 const encodedVersion = 9
 
@@ -56,7 +59,7 @@ func encodeProduce(topic string, partition int32, batch []byte) []byte {
 	p.Partition, p.Records = partition, batch
 	t.Topic, t.Partitions = topic, append(t.Partitions, p)
 	q.Topics = append(q.Topics, t)
-	return kmsg.NewRequestFormatter(kmsg.FormatterClientID("encoded")).AppendRequest(nil, q, 0)
+	return kmsg.NewRequestFormatter(kmsg.FormatterClientID(EncodedClientID)).AppendRequest(nil, q, 0)
 }
 
 // with returns the frame with another value of the same size.

@@ -39,6 +39,8 @@ type Job struct {
 	Protocol string // "kafka" or "nats"
 	Addr     string
 	Topic    string
+	// Trust is the file of a certificate; with one, Produce, Pipelined, Consume and Drain use TLS.
+	Trust string
 	// Partitions is how many the topic has.
 	Partitions  int
 	Records     int64

@@ -41,7 +41,7 @@ func (j Job) producer(linger time.Duration) (*kgo.Client, error) {
 		return nil, err
 	}
 	opts := []kgo.Opt{
-		kgo.SeedBrokers(j.Addr), kgo.DefaultProduceTopic(j.Topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.SeedBrokers(j.Addr), kgo.Dialer(j.dial), kgo.DefaultProduceTopic(j.Topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchMaxBytes(int32(max(j.BatchBytes, j.RecordBytes+128))), kgo.ProducerBatchCompression(compression), kgo.ProducerLinger(linger),
 		kgo.MaxBufferedRecords(bufferedRecords), kgo.MaxBufferedBytes(bufferedBytes), kgo.MetadataMinAge(50 * time.Millisecond),
 	}
@@ -161,7 +161,7 @@ func (j Job) consumer(from map[int32]int64, more ...kgo.Opt) (*kgo.Client, error
 		}
 	}
 	cl, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(j.Addr), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{j.Topic: offsets}),
+		kgo.SeedBrokers(j.Addr), kgo.Dialer(j.dial), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{j.Topic: offsets}),
 		kgo.FetchMaxBytes(50 << 20), kgo.FetchMaxPartitionBytes(1 << 20), kgo.FetchMaxWait(500 * time.Millisecond), kgo.MetadataMinAge(50 * time.Millisecond),
 	}, more...)...)
 	if err != nil {

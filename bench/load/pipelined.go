@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -51,7 +50,7 @@ func (j Job) pipelined(ctx context.Context) (Result, error) {
 	if err := j.warmUp(ctx); err != nil {
 		return Result{}, err
 	}
-	c, err := net.Dial("tcp", j.Addr)
+	c, err := j.dial(ctx, "tcp", j.Addr)
 	if err != nil {
 		return Result{}, fmt.Errorf("pipelined: %w", err)
 	}

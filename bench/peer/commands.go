@@ -49,6 +49,9 @@ func (l *Launcher) settings(more map[string]string) map[string]string {
 
 func samsaCommand(program, addr, dir string, settings map[string]string) []string {
 	args := []string{program, "serve", "--dir", dir, "--listen", addr}
+	if second := settings[tlsListener]; second != "" {
+		args, settings[tlsListener] = args[:len(args)-2], "PLAINTEXT://"+addr+","+second
+	}
 	for _, k := range slices.Sorted(maps.Keys(settings)) {
 		args = append(args, "--set", k+"="+settings[k])
 	}
@@ -79,11 +82,15 @@ func (l *Launcher) kafkaCommand(ctx context.Context, port int, dir string, setti
 }
 
 func kafkaProperties(port, controller int, dir string, settings map[string]string) string {
+	listeners := fmt.Sprintf("PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", port, controller)
+	if second := settings[tlsListener]; second != "" {
+		settings[tlsListener] = listeners + "," + second // the later line counts
+	}
 	lines := []string{
 		"process.roles=broker,controller", "node.id=1",
-		fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", port, controller),
+		"listeners=" + listeners,
 		"controller.listener.names=CONTROLLER", fmt.Sprintf("controller.quorum.bootstrap.servers=127.0.0.1:%d", controller),
-		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT", "log.dirs=" + dir,
+		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL", "log.dirs=" + dir,
 		"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
 		"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
 	}

@@ -46,6 +46,8 @@ func (n Name) Protocol() string {
 type Running struct {
 	Name Name
 	Addr string
+	// TLSAddr is its second listener and Certificate the file to trust there; "" without one.
+	TLSAddr, Certificate string
 	// Dir is its data directory.
 	Dir string
 	// Began is when the process was started.

@@ -69,6 +69,8 @@ type Turn struct {
 	// Running is the broker of a standing row, else nil.
 	Running *peer.Running
 	Round   int
+	// TLS sends loads to the listener with TLS.
+	TLS bool
 }
 
 // Topic returns a name that no other turn has.

@@ -29,6 +29,9 @@ const mib = 1 << 20
 // Load runs a job against r and returns what both sides saw, without the figures of the row.
 func (t Turn) Load(ctx context.Context, r *peer.Running, j load.Job) (load.Result, error) {
 	j.Addr, j.Protocol = r.Addr, r.Name.Protocol()
+	if t.TLS {
+		j.Addr, j.Trust = r.TLSAddr, r.Certificate
+	}
 	return load.Run(ctx, t.Self, j)
 }
 

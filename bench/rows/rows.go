@@ -16,9 +16,9 @@ const recordBytes = 1024
 // those last for which Apache Kafka needs minutes.
 func All() []row.Row {
 	return slices.Concat(
-		limitRows(), produceRows(), consumeRows(), latencyRows(), singleRows(), fsyncRows(), connectionRows(),
+		limitRows(), produceRows(), consumeRows(), tlsRows(), latencyRows(), singleRows(), fsyncRows(), connectionRows(),
 		callRows(), perfToolRows(), rdkafkaRows(), compactionRows(),
-		startRows(), memoryRows(), dumpRows(), recoveryRows(), lookupRows(), sizeRows(), manyRows(),
+		quotaRows(), startRows(), memoryRows(), dumpRows(), recoveryRows(), lookupRows(), sizeRows(), manyRows(),
 	)
 }
 

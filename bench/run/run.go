@@ -191,7 +191,7 @@ func (r *Runner) prepare(ctx context.Context, one row.Row, n peer.Name) error {
 		if err := errors.Join(os.RemoveAll(dir), os.RemoveAll(dir+"-home")); err != nil {
 			return err
 		}
-		running, err := r.bench.Launcher.Start(ctx, n, dir, r.options.Standing)
+		running, err := r.bench.Launcher.StartWithTLS(ctx, n, dir, r.options.Standing)
 		if err != nil {
 			return err
 		}
