@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Other people's clients and tools against Samsa.
 #
-#   scripts/interop.sh [part]…     install tools admin matrix go dump repair undelete takeover swap adopt readonly fromlogs kill rolling connect distributed streams streams-groups share; all of them if none is named
+#   scripts/interop.sh [part]…     install tools admin matrix go dump repair undelete takeover swap secure adopt readonly fromlogs kill rolling connect distributed streams streams-groups share; all of them if none is named
 #
 #     install         bring what the other parts need (Debian, Maven, npm); says what it does
 #     tools           Apache Kafka's own command line tools
@@ -16,6 +16,7 @@
 #     readonly        samsa serve --read-only over a directory of ZooKeeper's time, to Java clients
 #     fromlogs        Apache Kafka opens what samsa adopt --from-logs and --solo have made
 #     swap            Apache Kafka 4.4.0, 4.0.0, 3.9.1 and Samsa take turns over one directory under living clients
+#     secure          the same with TLS, SCRAM users, ACLs, quotas and tokens, made by either
 #     kill            kill -9 under load: nothing acknowledged is missing
 #     rolling         members of groups, dynamic and static, of both protocols, come and go: nothing lost, little read again
 #     connect         a Connect worker with a source and a sink, stopped and killed
@@ -35,7 +36,7 @@ root=$(dirname "$here")
 # Most parts wait most of the time, for JVMs and for sessions to run out: all of them run in two lanes side by side, each
 # with files of its own, after what both need is there.
 first=(install tools)
-lane1=(admin matrix go dump takeover swap kill)
+lane1=(admin matrix go dump takeover swap secure kill)
 lane2=(repair undelete adopt readonly fromlogs rolling connect distributed streams streams-groups share)
 
 parts=("$@")

@@ -101,9 +101,7 @@ judge_logs() {
 start_next() {
   if [ "$now" = kafka ]; then
     now=samsa
-    # On Kafka's own settings, but for what Samsa does not do: asking an authorizer.
-    grep -vE '^(authorizer.class.name|super.users)=' "$out/kafka-$swap_port/server.properties" >"$out/swap/$version.properties"
-    start_samsa "$swap_dir" "" --config "$out/swap/$version.properties" && swap_pid=$broker_pid
+    start_samsa "$swap_dir" "" --config "$out/kafka-$swap_port/server.properties" && swap_pid=$broker_pid
   else
     now=kafka
     kafka_settings=$swap_settings start_kafka "$swap_dir" "$swap_port" && swap_pid=$kafka_pid
@@ -166,10 +164,10 @@ swap() { # VERSION SWITCHES
   wait "$clients" 2>/dev/null
   cat "$out/swap/$version.accounts" >>"$log"
   if grep -q 'violations 0$' "$out/swap/$version.accounts"; then ok "$version: $(grep ^acknowledged "$out/swap/$version.accounts")"; else bad "$version: $(grep -m 1 ^violation "$out/swap/$version.accounts")"; fi
-  describe "$out/swap/$version.$now"; [ "$now" = samsa ] || keeps_acls
+  describe "$out/swap/$version.$now"; keeps_acls
   stop_process "$swap_pid"; judge_logs "$version, $now at the end" ""
   start_next || { bad "$version: $now takes over at the end"; return; }
-  describe "$out/swap/$version.$now"; [ "$now" = samsa ] || keeps_acls
+  describe "$out/swap/$version.$now"; keeps_acls
   stop_process "$swap_pid"; judge_logs "$version, $now after the end" ""
   same "$version: both describe the same" "$out/swap/$version.kafka" "$out/swap/$version.samsa"
   if grep -q "Exception" "$out/swap/$version.kafka"; then bad "$version: a tool failed"; else ok "$version: every tool described something"; fi
@@ -181,7 +179,7 @@ swap() { # VERSION SWITCHES
   if ls "$swap_dir" | grep -qE -- '-stray$'; then bad "$version: a partition was set aside"; else ok "$version: no partition was set aside"; fi
 }
 
-# keeps_acls: what only Kafka serves is still there after Samsa.
+# keeps_acls: the ACL from before the first switch is still there.
 keeps_acls() { expect "$version: the ACL is kept" "principal=User:u" java_tool AclCommand --bootstrap-server "$swap_addr" --list; }
 
 for each in ${SWAP_VERSIONS:-4.4.0:8 4.0.0:3 3.9.1:3}; do swap "${each%:*}" "${each#*:}"; done
