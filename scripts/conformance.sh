@@ -6,7 +6,7 @@
 #     kgo        franz-go's integration tests: groups of both protocols, share groups, transactions, exactly-once chains
 #     chaos      the same with connections that die after 0.5 to 1.5 s
 #     kfake      the tests that come with franz-go's stand-in for a broker, many of them ported from Apache Kafka's
-#     kafka-go   segmentio's tests; they need localhost:9092 to be free
+#     kafka-go   segmentio's tests; they need localhost:9092 and 9093 to be free
 #     sarama     IBM's functional tests behind toxiproxy; they need localhost:29091 to 29095 and 8474 to be free
 #
 # Needs Go, and the Go module proxy or a filled module cache. Prints "SUITE: N passed, M failed, K skipped" for

@@ -3,7 +3,6 @@ package wire
 import (
 	"crypto/hkdf"
 	"crypto/sha256"
-	"crypto/sha512"
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/hex"
@@ -22,7 +21,6 @@ const (
 	tlsTX            = 1
 	tlsSetRecordType = 1
 	tlsAES128GCM     = 51
-	tlsAES256GCM     = 52
 )
 
 // offerToKernel prepares a handshake after which the kernel encrypts what is sent, so that files can go out by sendfile.
@@ -56,26 +54,20 @@ func (s *trafficSecret) Write(line []byte) (_ int, err error) {
 	return len(line), err
 }
 
-// cryptoInfo is key and nonce (RFC 8446, 7.3) in the kernel's struct tls12_crypto_info_aes_gcm.
+// cryptoInfo is key and nonce (RFC 8446, 7.3) in the kernel's struct tls12_crypto_info_aes_gcm_128.
 func (s trafficSecret) cryptoInfo(suite uint16) ([]byte, error) {
-	cipher, hash, keyBytes := uint16(tlsAES128GCM), sha256.New, 16
-	if suite == tls.TLS_AES_256_GCM_SHA384 {
-		cipher, hash, keyBytes = tlsAES256GCM, sha512.New384, 32
-	} else if suite != tls.TLS_AES_128_GCM_SHA256 {
+	if suite != tls.TLS_AES_128_GCM_SHA256 || len(s) != sha256.Size { // the suite that Go chooses on processors with AES
 		return nil, errors.ErrUnsupported
 	}
-	if len(s) != hash().Size() {
-		return nil, errors.New("the handshake has not told its secret")
-	}
 	expand := func(label string, n int) ([]byte, error) {
-		return hkdf.Expand(hash, s, string([]byte{0, byte(n), byte(len(label))})+label+"\x00", n)
+		return hkdf.Expand(sha256.New, s, string([]byte{0, byte(n), byte(len(label))})+label+"\x00", n)
 	}
-	key, keyErr := expand("tls13 key", keyBytes)
+	key, keyErr := expand("tls13 key", 16)
 	nonce, err := expand("tls13 iv", 12)
 	if err := errors.Join(keyErr, err); err != nil {
 		return nil, err
 	}
-	head := binary.NativeEndian.AppendUint16(binary.NativeEndian.AppendUint16(nil, tls.VersionTLS13), cipher)
+	head := binary.NativeEndian.AppendUint16(binary.NativeEndian.AppendUint16(nil, tls.VersionTLS13), tlsAES128GCM)
 	return slices.Concat(head, nonce[4:], key, nonce[:4], make([]byte, 8)), nil
 }
 

@@ -72,7 +72,8 @@ func TestBytesOverTLS(t *testing.T) {
 			if how.taken && (s.noKernelTLS.Load() || runtime.GOOS != "linux") {
 				t.Skip("this kernel has no TLS; only the way around it was tested")
 			}
-			if inKernel.Load() != how.taken {
+			withAES := c.Conn.(*tls.Conn).ConnectionState().CipherSuite != tls.TLS_CHACHA20_POLY1305_SHA256 // by the processor
+			if inKernel.Load() != (how.taken && withAES) {
 				t.Errorf("the kernel encrypts: %v", inKernel.Load())
 			}
 		})
