@@ -15,6 +15,8 @@ type Caller struct {
 	ClientHost string
 	// Rights are the client's; nil allows everything. The caller has checked what the request itself names.
 	Rights *acl.Subject
+	// Affords charges the client's quota for a topic that is made for it, or refuses that; nil allows all.
+	Affords func(partitions int) bool
 	// Wait parks the request until done is closed (true), the time is over or the client has gone (false).
 	// nil: the request waits for done or for its context.
 	Wait func(done <-chan struct{}, timeout time.Duration) bool

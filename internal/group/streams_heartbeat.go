@@ -226,6 +226,10 @@ func (s *Service) createInternal(c Caller, group string, b streamsBeat) {
 		b.missing = nil // all or none, as in Kafka
 	}
 	for _, t := range b.missing {
+		if c.Affords != nil && !c.Affords(int(t.Partitions)) {
+			failures = append(failures, t.Name+" (the client is over its controller_mutation_rate)")
+			continue
+		}
 		if err := s.o.CreateInternalTopic(t.Name, t.Partitions, t.ReplicationFactor, t.Configs); err != nil {
 			s.o.Logger.Warn("cannot create an internal topic of a streams application", "topic", t.Name, "err", err)
 			failures = append(failures, t.Name+" ("+err.Error()+")")

@@ -29,20 +29,20 @@ const (
 // of them at once until MinBytes can be sent. Only positions travel here; wire sends the bytes.
 func (h *Handler) fetch(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.FetchRequest)
+	account := h.account(r)
 	iso, known := isolation(req.IsolationLevel)
 	if !known {
-		return wire.Reply{Pieces: encodeFetch(r.Version, refusedFetch(r.Version, req))}
+		return wire.Reply{Pieces: encodeFetch(r.Version, refusedFetch(r.Version, req)), Throttle: chargeFetch(account, r, nil)}
 	}
 	image := h.deps.Metadata.Image()
-	sess, refused := h.sessions.begin(r, req)
+	sess, refused := h.sessions.begin(r, req, h.fromBroker(r))
 	if refused != 0 {
-		return wire.Reply{Pieces: encodeFetch(r.Version, &fetchAnswer{err: refused})}
+		return wire.Reply{Pieces: encodeFetch(r.Version, &fetchAnswer{err: refused}), Throttle: chargeFetch(account, r, nil)}
 	}
 	f := &fetchCall{h: h, r: r, image: image, parts: sess.parts, iso: iso, replica: fetchingReplica(r.Version, req)}
 	if f.replica >= 0 {
 		f.iso = storage.LogEnd
 	}
-	account := h.account(r)
 	f.maxBytes = min(int(req.MaxBytes), h.deps.Config().Int("fetch.max.bytes"), account.LargestFetch())
 	f.run(ctx, min(int(req.MinBytes), f.maxBytes), time.Duration(req.MaxWaitMillis)*time.Millisecond)
 	if wait := chargeFetch(account, r, f.results); wait > 0 {

@@ -3,14 +3,12 @@ package handler
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/metadata"
-	"github.com/samsalog/samsa/internal/quota"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 )
@@ -185,6 +183,9 @@ func (c *metadataCall) find(name string) *metadata.Topic {
 	if t != nil || !c.creates() || topicNameFault(name) != "" {
 		return t
 	}
+	if !internalTopic(name) && !c.h.affords(c.r, c.h.deps.Config().Int("num.partitions")) {
+		return nil
+	}
 	if err := c.h.autoCreate(name); err != nil {
 		c.h.deps.Logger.Warn("cannot create a topic that a client asked for", "topic", name, "client", c.r.Client.Addr, "client_id", c.r.ClientID, "err", err)
 	}
@@ -192,7 +193,6 @@ func (c *metadataCall) find(name string) *metadata.Topic {
 	c.image = c.h.deps.Metadata.Image()
 	if t = c.image.Topics.ByName(name); t != nil {
 		c.made = append(c.made, name)
-		c.h.account(c.r).Charge(quota.Mutations, time.Now(), float64(len(t.Partitions))) // later requests wait for it
 	}
 	return t
 }

@@ -14,6 +14,7 @@ func (h *Handler) caller(ctx context.Context, r *wire.Request) group.Caller {
 		ClientID:   r.ClientID,
 		ClientHost: r.Client.Host,
 		Rights:     h.rights(r),
+		Affords:    func(partitions int) bool { return h.affords(r, partitions) },
 		Wait:       func(done <-chan struct{}, timeout time.Duration) bool { return r.Wait(ctx, done, timeout) },
 		Gone:       ctx.Done(),
 	}

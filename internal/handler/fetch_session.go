@@ -49,6 +49,7 @@ type fetchSession struct {
 	// privileged sessions belong to replicas, and may push out consumers' ones.
 	privileged        bool
 	owner             *wire.Client
+	principal         string
 	created, lastUsed time.Time
 	parts             []*fetchPart
 	index             map[fetchKey]*fetchPart
@@ -76,22 +77,26 @@ type fetchContext struct {
 }
 
 // begin finds or opens the session that a request belongs to. A code other than 0 refuses the request.
-func (c *fetchSessionCache) begin(r *wire.Request, req *kmsg.FetchRequest) (*fetchContext, int16) {
+func (c *fetchSessionCache) begin(r *wire.Request, req *kmsg.FetchRequest, privileged bool) (*fetchContext, int16) {
 	byID := r.Version >= fetchTopicID
 	if r.Version < fetchSessions {
 		return &fetchContext{parts: requestedParts(req, byID)}, 0
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	id := req.SessionID
+	if s := c.mu.byID[id]; s != nil && s.principal != r.Client.Principal {
+		id = 0 // another user's is none
+	}
 	switch {
 	case req.SessionEpoch == finalEpoch:
-		delete(c.mu.byID, req.SessionID)
+		delete(c.mu.byID, id)
 		return &fetchContext{parts: requestedParts(req, byID)}, 0
 	case req.SessionEpoch == initialEpoch:
-		delete(c.mu.byID, req.SessionID)
-		return c.openLocked(r, req, byID), 0
+		delete(c.mu.byID, id)
+		return c.openLocked(r, req, byID, privileged), 0
 	}
-	s := c.mu.byID[req.SessionID]
+	s := c.mu.byID[id]
 	switch { // in the order of Kafka's FetchManager.newContext
 	case s == nil:
 		return nil, kerr.FetchSessionIDNotFound.Code
@@ -111,14 +116,13 @@ func (c *fetchSessionCache) begin(r *wire.Request, req *kmsg.FetchRequest) (*fet
 }
 
 // openLocked opens a session for a full fetch if the cache has room for it, else serves it without one.
-func (c *fetchSessionCache) openLocked(r *wire.Request, req *kmsg.FetchRequest, byID bool) *fetchContext {
+func (c *fetchSessionCache) openLocked(r *wire.Request, req *kmsg.FetchRequest, byID, privileged bool) *fetchContext {
 	parts := requestedParts(req, byID)
-	privileged := fetchingReplica(r.Version, req) >= 0
 	if len(parts) == 0 || !c.makeRoomLocked(r.Client, privileged, len(parts)) {
 		return &fetchContext{parts: parts}
 	}
 	now := c.now()
-	s := &fetchSession{id: c.newIDLocked(), epoch: 1, byID: byID, busy: true, privileged: privileged, owner: r.Client, created: now, lastUsed: now, parts: parts, index: map[fetchKey]*fetchPart{}}
+	s := &fetchSession{id: c.newIDLocked(), epoch: 1, byID: byID, busy: true, privileged: privileged, owner: r.Client, principal: r.Client.Principal, created: now, lastUsed: now, parts: parts, index: map[fetchKey]*fetchPart{}}
 	for _, p := range parts {
 		s.index[p.key(byID)] = p
 	}

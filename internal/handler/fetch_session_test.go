@@ -39,7 +39,7 @@ func (s *sessionClient) ask(id, epoch int32, parts []int32, forgotten ...int32) 
 		f.Topic, f.Partitions = "t", forgotten
 		req.ForgottenTopics = append(req.ForgottenTopics, f)
 	}
-	c, code := s.cache.begin(&wire.Request{Key: 1, Version: 12, Client: s.client}, req)
+	c, code := s.cache.begin(&wire.Request{Key: 1, Version: 12, Client: s.client}, req, req.ReplicaID >= 0)
 	if code != 0 {
 		return &fetchAnswer{err: code}
 	}
@@ -154,7 +154,7 @@ func TestSessionChecksInOrder(t *testing.T) {
 	} {
 		req := kmsg.NewPtrFetchRequest()
 		req.Version, req.SessionID, req.SessionEpoch = c.version, c.id, c.epoch
-		if _, code := s.cache.begin(&wire.Request{Key: 1, Version: c.version, Client: s.client}, req); code != c.want.Code {
+		if _, code := s.cache.begin(&wire.Request{Key: 1, Version: c.version, Client: s.client}, req, req.ReplicaID >= 0); code != c.want.Code {
 			t.Errorf("%s: code %d, Kafka answers %d", c.name, code, c.want.Code)
 		}
 	}

@@ -61,9 +61,10 @@ type Deps struct {
 
 // Handler implements wire.Handler.
 type Handler struct {
-	deps     Deps
-	routes   map[int16]route
-	sessions *fetchSessionCache
+	deps      Deps
+	routes    map[int16]route
+	sessions  *fetchSessionCache
+	instances instances
 }
 
 // New returns the handler of a node's client listeners.

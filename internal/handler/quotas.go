@@ -24,22 +24,18 @@ func (h *Handler) account(r *wire.Request) *quota.Account {
 		return nil
 	}
 	image := h.deps.Metadata.Image()
-	if !image.HasClientQuotas() || betweenBrokers(r.Body) && h.could(r, acl.ClusterAction, acl.Cluster, acl.ClusterName) {
+	if !image.HasClientQuotas() || h.fromBroker(r) {
 		return nil
 	}
 	_, user, _ := strings.Cut(r.Client.Principal, ":")
 	return h.deps.Quotas.Account(imageQuotas{image}, user, r.ClientID)
 }
 
-// betweenBrokers reports whether a request is of those that no quota may hold up when a broker sends them.
-func betweenBrokers(req kmsg.Request) bool {
-	switch req := req.(type) {
-	case *kmsg.FetchRequest:
-		return fetchingReplica(req.Version, req) >= 0
-	case *kmsg.WriteTxnMarkersRequest:
-		return true
-	}
-	return false
+// fromBroker reports whether a request is one that brokers send each other, by a client with the right to.
+func (h *Handler) fromBroker(r *wire.Request) bool {
+	fetch, ok := r.Body.(*kmsg.FetchRequest)
+	claimed := ok && fetchingReplica(r.Version, fetch) >= 0 || r.Key == kmsg.WriteTxnMarkers.Int16()
+	return claimed && h.could(r, acl.ClusterAction, acl.Cluster, acl.ClusterName)
 }
 
 // throttle charges for a request, and has its reply say how long the client must wait.
@@ -115,6 +111,11 @@ type mutations struct {
 
 func (h *Handler) mutations(r *wire.Request, strictFrom int16) *mutations {
 	return &mutations{account: h.account(r), strict: r.Version >= strictFrom}
+}
+
+// affords pays for a topic that is made on a client's behalf. One that is in debt is not told to wait: the topic is still missing.
+func (h *Handler) affords(r *wire.Request, partitions int) bool {
+	return h.mutations(r, 0).pay(partitions)
 }
 
 // pay is a controller.Budget. Only a client that is in debt already is refused, so that a topic of any size can be made.

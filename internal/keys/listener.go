@@ -150,6 +150,7 @@ func (l *Listener) next(read contents) (*generation, error) {
 		return old, nil
 	}
 	config := l.spoken.Clone()
+	config.VerifyConnection = clientCheck(config)
 	var err error
 	if config.Certificates, config.ClientCAs, err = read.open(); err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"strings"
 )
 
+// serverConfig asks for certificates as the settings say. It takes any until it has a clientCheck.
 func serverConfig(settings Settings) (*tls.Config, error) {
 	config, err := baseConfig(settings)
 	if err != nil {
@@ -18,16 +19,32 @@ func serverConfig(settings Settings) (*tls.Config, error) {
 	switch auth := settings("ssl.client.auth"); strings.ToLower(auth) {
 	case "", "none":
 	case "requested":
-		config.ClientAuth = tls.VerifyClientCertIfGiven
+		config.ClientAuth = tls.RequestClientCert
 	case "required":
-		config.ClientAuth = tls.RequireAndVerifyClientCert
+		config.ClientAuth = tls.RequireAnyClientCert
 	default:
 		return nil, fmt.Errorf("ssl.client.auth is %.40q, not required, requested or none", auth)
 	}
-	config.VerifyConnection = func(state tls.ConnectionState) error {
-		return cmp.Or(checkSuite(config, state), checkUsage(state.PeerCertificates))
-	}
 	return config, nil
+}
+
+// clientCheck is the VerifyConnection of a server, which runs for resumed sessions too. Go's own check would answer an unknown
+// authority with the alert unknown_ca; this one blames the certificate, as Java does and as clients expect.
+func clientCheck(config *tls.Config) func(tls.ConnectionState) error {
+	return func(state tls.ConnectionState) error {
+		chain := state.PeerCertificates
+		if err := cmp.Or(checkSuite(config, state), checkUsage(chain)); err != nil || len(chain) == 0 {
+			return err
+		}
+		o := x509.VerifyOptions{
+			Roots: config.ClientCAs, Intermediates: x509.NewCertPool(), CurrentTime: config.Time(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+		}
+		for _, c := range chain[1:] {
+			o.Intermediates.AddCert(c)
+		}
+		_, err := chain[0].Verify(o)
+		return err
+	}
 }
 
 // checkUsage adds a rule of Java's that Go lacks.

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -107,6 +108,22 @@ func TestAThrottledClientIsAnsweredAndThenNotHeard(t *testing.T) {
 		time.Sleep(watchAfter)
 		if synctest.Wait(); !gone {
 			t.Error("the throttle outlasts its client")
+		}
+	})
+}
+
+func TestAThrottleHoldsForWhatAClientLeavesBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		served, start := make(chan time.Duration, 3), time.Now()
+		c := onPipes(t, Options{Handler: handlerFunc(func(context.Context, *Request) Reply {
+			served <- time.Since(start)
+			return Reply{None: true, Throttle: time.Second}
+		})})()
+		pipeline(c, cap(served), func() int { return 10 })
+		synctest.Wait()
+		c.Close()
+		if got := fmt.Sprint(<-served, <-served, <-served); got != "0s 1s 2s" {
+			t.Errorf("served after %s", got)
 		}
 	})
 }

@@ -78,6 +78,10 @@ func (c *conn) keepSilence() bool {
 	if c.in.r == c.in.w {
 		c.in.makeRoom(sizeBytes) // to learn when the client goes
 	}
+	end := time.Now().Add(left)
 	(&Request{conn: c}).Wait(c.ctx, nil, left)
+	if c.in.pipelined() { // to shut its side does not let a client off
+		waitFor(c.s.base, nil, time.Until(end))
+	}
 	return lasts
 }

@@ -86,7 +86,7 @@ func (s *socket) Read(b []byte) (n int, err error) {
 	case len(s.ahead) > 0:
 	case s.noWait:
 		return 0, os.ErrDeadlineExceeded // which crypto/tls gets over
-	case s.busy && s.pools.lent.Load() < keptBytes:
+	case s.busy && s.pools.lent.Load() < keptBytes/4: // the rest is left to requests
 		s.in = s.pools.get(tlsBatchBytes)
 		n, err = s.receive(s.in.b)
 		s.ahead = s.in.b[:n]

@@ -82,6 +82,7 @@ func TestAThrottledFetchLosesNothing(t *testing.T) {
 	}
 	b.quota("user", "alice", "consumer_byte_rate", 1)
 	session := fetch(0, 0, false).SessionID
+	b.ask("bob", &kmsg.FetchRequest{Version: 8, ReplicaID: -1, SessionID: session, SessionEpoch: -1}, false) // not his to close
 	b.produce("bob", false)
 	b.produce("bob", false)
 	if full, next := fetch(0, 0, true), fetch(session, 1, true); full.SessionID != 0 || next.SessionID != session || len(full.Topics)+len(next.Topics) > 0 {
@@ -99,6 +100,7 @@ func TestTimeOfRequests(t *testing.T) {
 	b.quota("user", "ANONYMOUS", "request_percentage", 1e-12)
 	b.ask("alice", &kmsg.MetadataRequest{Version: 8}, true)
 	b.ask("bob", &kmsg.MetadataRequest{Version: 8}, false)
+	b.ask("alice", &kmsg.FetchRequest{Version: 8, ReplicaID: -1, SessionID: 1, SessionEpoch: 1}, true)
 	b.ask("alice", &kmsg.FetchRequest{Version: 8, ReplicaID: 2}, false)
 	if resp := rig.DialRaw(t, b.Addr()).MustAsk(t, &kmsg.ApiVersionsRequest{Version: 2}).(*kmsg.ApiVersionsResponse); resp.ThrottleMillis != 0 {
 		t.Error("a client that has not logged in yet counts as ANONYMOUS")
@@ -121,6 +123,7 @@ func TestChangesOfTopics(t *testing.T) {
 	got := create(6, "t", "a", "b")
 	grown := b.ask("alice", &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: 1000, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "t", Count: 2}}}, true)
 	deleted := b.ask("alice", &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 1000, TopicNames: []string{"t"}}, true)
+	b.ask("alice", &kmsg.MetadataRequest{Version: 3, Topics: []kmsg.MetadataRequestTopic{{Topic: new("b")}}}, false) // does not make it
 	got = append(got, grown.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode, deleted.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode)
 	exists, over := kerr.TopicAlreadyExists.Code, kerr.ThrottlingQuotaExceeded.Code
 	if got, want := append(got, create(5, "t", "b")...), []int16{exists, 0, over, over, over, exists, 0}; !slices.Equal(got, want) {
@@ -144,14 +147,15 @@ func TestALimitOnConnectionsActsAtOnce(t *testing.T) {
 
 func TestTelemetryIsAnswered(t *testing.T) {
 	b := startLimited(t)
-	s := b.ask("bob", &kmsg.GetTelemetrySubscriptionsRequest{}, false).(*kmsg.GetTelemetrySubscriptionsResponse)
 	for want, spoil := range map[error]func(*kmsg.PushTelemetryRequest){
 		nil:                             func(*kmsg.PushTelemetryRequest) {},
+		kerr.ThrottlingQuotaExceeded:    func(r *kmsg.PushTelemetryRequest) { b.ask("bob", r, false) },
 		kerr.InvalidRequest:             func(r *kmsg.PushTelemetryRequest) { r.ClientInstanceID = [16]byte{} },
 		kerr.UnknownSubscriptionID:      func(r *kmsg.PushTelemetryRequest) { r.SubscriptionID++ },
 		kerr.UnsupportedCompressionType: func(r *kmsg.PushTelemetryRequest) { r.CompressionType = 5 },
-		kerr.TelemetryTooLarge:          func(r *kmsg.PushTelemetryRequest) { r.Metrics = make([]byte, s.TelemetryMaxBytes+1) },
+		kerr.TelemetryTooLarge:          func(r *kmsg.PushTelemetryRequest) { r.Metrics = make([]byte, 1<<20+1) },
 	} {
+		s := b.ask("bob", &kmsg.GetTelemetrySubscriptionsRequest{}, false).(*kmsg.GetTelemetrySubscriptionsResponse)
 		req := &kmsg.PushTelemetryRequest{ClientInstanceID: s.ClientInstanceID, SubscriptionID: s.SubscriptionID}
 		spoil(req)
 		if got := kerr.ErrorForCode(b.ask("bob", req, false).(*kmsg.PushTelemetryResponse).ErrorCode); got != want {
