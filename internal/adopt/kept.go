@@ -23,9 +23,11 @@ type Kept struct {
 	Hidden bool `json:"hidden"`
 }
 
+const subscriptions = "client metrics subscriptions"
+
 // kept lists what the metadata says about clients.
 func (m *Metadata) kept() {
-	kinds := []Kept{{What: "access control entries", Hidden: true}, {What: "client quotas"}, {What: "SCRAM credentials"}, {What: "delegation tokens", Hidden: true}, {What: "client metrics subscriptions"}}
+	kinds := []Kept{{What: "access control entries", Hidden: true}, {What: "client quotas"}, {What: "SCRAM credentials"}, {What: "delegation tokens", Hidden: true}, {What: subscriptions}}
 	for a := range m.image.AccessControlEntries() {
 		kinds[0].Each = append(kinds[0].Each, aclText(a))
 	}
@@ -53,11 +55,14 @@ func (m *Metadata) kept() {
 
 // securityNotes say what guards the directories only together with settings, which are not in them.
 func (l *looker) securityNotes(note func(string, ...any)) {
+	m := l.r.Metadata
+	if m != nil && slices.ContainsFunc(m.Kept, func(k Kept) bool { return k.What == subscriptions }) {
+		note("%s are only stored: Samsa asks clients for no metrics", subscriptions)
+	}
 	if dir := secured.Find(l.FS, append([]string{l.MetadataDir}, l.Dirs...)); dir != "" {
 		note("%s is secured: Samsa serves it with TLS, passwords and ACLs; Apache Kafka only with the settings in docs/security.md", dir)
 		return
 	}
-	m := l.r.Metadata
 	if m == nil || m.image == nil {
 		return
 	}

@@ -56,7 +56,7 @@ func TestKept(t *testing.T) {
 	unpack(t, m, "kafka-4.4.0-security", "/data")
 	r := look(t, m, "/data")
 	compareKept(t, "as Kafka left it", r.Metadata)
-	if n := len(r.Serve.Notes); n != 3 {
+	if n := len(r.Serve.Notes); n != 4 {
 		t.Errorf("%q", r.Serve.Notes)
 	}
 	for _, props := range []map[string]string{nil, {"authorizer.class.name": config.StandardAuthorizer}} {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/inspect/logfile"
+	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/millis"
@@ -42,7 +43,7 @@ type Metadata struct {
 	NextProducerID int64 `json:"nextProducerId"`
 	// Configs are the settings by resource: "topic orders", "broker 1", "brokers", "group g", "client metrics m".
 	Configs map[string]map[string]string `json:"configs"`
-	// Kept is what stays in the metadata and in its snapshots although Samsa does not act on it yet.
+	// Kept is what the metadata says about clients.
 	Kept []Kept `json:"kept"`
 
 	image *metadata.Image
@@ -172,7 +173,12 @@ func (m *Metadata) configs() {
 		if name == "" {
 			name = fmt.Sprintf("resource %d %s", r.Type, r.Name)
 		}
-		m.Configs[name] = m.image.Config(r)
+		m.Configs[name] = maps.Clone(m.image.Config(r))
+		if r.Type == metadata.BrokerResource {
+			for key, value := range m.Configs[name] {
+				m.Configs[name][key] = config.ShownValue(key, value)
+			}
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ func edges() []edge {
 		{"internal/secured", "internal/layout", "names on disk"},
 		{"internal/secured", "vfs", "files"},
 		{"internal/node", "internal/secured", "a secured directory brings its settings"},
+		{"internal/adopt", "internal/config", "which settings are secret"},
 		{"internal/adopt", "internal/secured", "the report says that a directory is secured"},
 		{"internal/cli", "internal/secured", "client settings for new users"},
 		{"internal/cli", "internal/node", "securing and checking are parts of a start"},

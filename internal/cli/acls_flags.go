@@ -48,6 +48,12 @@ func (f *aclFlags) entryFlags(cmd *cobra.Command) {
 	flags.BoolVar(&f.prefix, "prefix", false, "all resources whose names begin so")
 	flags.BoolVar(&f.deny, "deny", false, "an ACL that denies, whatever others allow")
 	flags.StringVar(&f.host, "host", acl.Wildcard, "`ADDRESS` or network, as 10.0.0.0/8, that the user comes from")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if f.host == "" {
+			return usagef("--host is empty: write an IP address, a network, or * for every host")
+		}
+		return nil
+	}
 }
 
 // principalOf takes alice for User:alice, and leaves what has a type.
@@ -168,6 +174,9 @@ func checkUseful(e acl.Entry) error {
 		return usagef("%q is no topic: repeat --topic for several", e.Name)
 	case !strings.HasPrefix(e.Principal, "User:"):
 		return usagef("%q would match nobody: a principal begins with User:", e.Principal)
+	case e.Principal != acl.Everybody && strings.HasSuffix(e.Principal, "*"),
+		e.Principal != acl.Everybody && strings.ContainsAny(e.Principal, "*,;") && !strings.Contains(e.Principal, "="): // a certificate's subject may have them
+		return usagef("%q is taken as one name, not as a pattern or a list: name one user, or * for all", e.Principal)
 	case e.Operation != acl.All && !slices.Contains(operationsOn[e.Type], e.Operation):
 		return usagef("%s is no operation on a %s", acl.OperationName(e.Operation), e.Type)
 	}

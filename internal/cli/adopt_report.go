@@ -42,6 +42,11 @@ func (p *adoption) line(format string, args ...any) {
 }
 
 func (p *adoption) table(t *table) {
+	for _, row := range t.rows {
+		for i, cell := range row {
+			row[i] = printable(cell)
+		}
+	}
 	if err := t.write(p.w); err != nil && p.err == nil {
 		p.err = err
 	}
@@ -124,7 +129,7 @@ func (p *adoption) metadata() {
 	p.line("brokers: %s; producer ids from %d", orDash(strings.Join(brokers, ", ")), m.NextProducerID)
 	for _, name := range slices.Sorted(maps.Keys(m.Configs)) {
 		if !strings.HasPrefix(name, "topic ") && !strings.HasPrefix(name, "client metrics ") {
-			p.line("settings of %s: %s", name, settings(m.Configs[name]))
+			p.line("settings of %s: %s", brief(name), settings(m.Configs[name]))
 		}
 	}
 	for _, k := range m.Kept {
@@ -134,16 +139,24 @@ func (p *adoption) metadata() {
 				p.line("  … %d more, with --verbose", k.Count-i)
 				break
 			}
-			p.line("  %s", each)
+			p.line("  %s", brief(each))
 		}
 	}
+}
+
+// brief is a text that a client chose, fit for a terminal; --json has all of it.
+func brief(text string) string {
+	if short := fmt.Sprintf("%.500s", text); short != text {
+		text = short + "…"
+	}
+	return printable(text)
 }
 
 // settings prints configs on one line, in order.
 func settings(m map[string]string) string {
 	var out []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {
-		out = append(out, k+"="+m[k])
+		out = append(out, brief(k)+"="+brief(m[k]))
 	}
 	return strings.Join(out, " ")
 }

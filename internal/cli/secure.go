@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/node"
 	"github.com/samsalog/samsa/internal/secured"
 	"github.com/samsalog/samsa/vfs"
@@ -16,9 +19,9 @@ import (
 
 // secureOptions are the flags of secure, and those that serve has for --tls.
 type secureOptions struct {
-	user, passwordFile string
-	hosts              []string
-	newPassword        bool
+	user, passwordFile   string
+	hosts                []string
+	newPassword, allDirs bool
 }
 
 func (o *secureOptions) flags(cmd *cobra.Command) {
@@ -28,27 +31,38 @@ func (o *secureOptions) flags(cmd *cobra.Command) {
 }
 
 func newSecureCommand() *cobra.Command {
-	var o secureOptions
+	o := secureOptions{allDirs: true} // it prints the command to serve them with
 	cmd := &cobra.Command{
-		Use:   "secure DIR",
+		Use:   "secure DIR…",
 		Short: "Give a data directory keys, a first user and rights",
 		Long: `Give a data directory, new or with data, a certificate authority, a key for the
 broker and a user who may do everything, and print what clients need. From then
 on "samsa serve" on it speaks TLS, asks for passwords and heeds ACLs.
 
 Run it while the broker is stopped, as the account that runs the broker. Of several
-directories, name the one with the metadata. A second run adds only what is missing.
-docs/security.md is the guide.`,
+directories, name all, first the one with the metadata. A second run adds only what
+is missing. docs/security.md is the guide.`,
 		Example: `  samsa secure ./samsa-data --user admin
   samsa secure /var/lib/samsa --user admin --host kafka.example
   samsa secure /var/lib/samsa --user admin --new-password`,
-		Args: exactly(1, "the data directory"),
+		Args: atLeast(1, "the data directory"),
 		RunE: func(cmd *cobra.Command, dirs []string) error {
+			doubted := doubts(samsa.Config{Dirs: dirs})
 			dir, err := o.secure(cmd, node.Options{Dirs: dirs})
 			if err != nil {
 				return err
 			}
-			start, address := "samsa serve --dir "+shellWord(dir.Path), defaultBootstrap
+			for _, doubt := range doubted {
+				fact, _, _ := strings.Cut(doubt, ". If ") // the advice is for a running broker
+				cmd.PrintErrln("warning:", fact)
+			}
+			start, address := "samsa serve", defaultBootstrap
+			for _, path := range dirs {
+				if path, err = filepath.Abs(path); err != nil {
+					return err
+				}
+				start += " --dir " + shellWord(path)
+			}
 			if len(o.hosts) > 0 {
 				address = net.JoinHostPort(o.hosts[0], "9092")
 				start += " --listen :9092 --set " + shellWord("advertised.listeners="+secured.Listener+"://"+address)
@@ -94,7 +108,7 @@ func (o *secureOptions) secure(cmd *cobra.Command, of node.Options) (*secured.Di
 	if err := hold(cmd.Context()); err != nil {
 		return nil, err
 	}
-	dir, err := node.Secure(cmd.Context(), of, node.Securing{User: o.user, Password: password, Hosts: o.hosts})
+	dir, err := node.Secure(cmd.Context(), of, node.Securing{User: o.user, Password: password, Hosts: o.hosts, AllDirs: o.allDirs})
 	switch {
 	case errors.Is(err, node.ErrNoUser):
 		return nil, usagef("name the first user with --user NAME")
@@ -108,6 +122,13 @@ func (o *secureOptions) secure(cmd *cobra.Command, of node.Options) (*secured.Di
 			of.Logger.Info("wrote", "file", file)
 		} else {
 			cmd.PrintErrln("wrote", file)
+		}
+	}
+	for _, warning := range dir.Warnings {
+		if of.Logger != nil {
+			of.Logger.Warn(warning)
+		} else {
+			cmd.PrintErrln("warning:", warning)
 		}
 	}
 	return dir, nil

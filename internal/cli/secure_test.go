@@ -88,6 +88,11 @@ func TestUsersAndTheirRights(t *testing.T) {
 
 	admin.does("acls add shop --producer --topic ord --prefix", exitOK)
 	shop.does("produce orders", exitOK)
+	admin.does("topics create ord2 --config retention.ms=77777", exitOK)
+	admin.does("acls add shop -o describe-configs -t ord2", exitOK)
+	shop.does("topics describe orders ord2", exitOK, "PARTITION", "DESCRIBE_CONFIGS", "77777")
+	admin.does("acls add CN=*.a,O=b -o read -t t", exitOK)
+	wants(t, admin.run("word \n", "users", "add", "b", "--password-file", "-", "--command-config", admin.file), exitOK, "blank")
 	shop.does("consume orders --count 1", exitFailure, "lacks a right on the topic")
 	admin.does("acls add * --deny -o Write -t orders --host ::1 --json", exitOK, `"host": "0:0:0:0:0:0:0:1"`)
 	admin.does("acls list shop --topic orders", exitOK, "User:*", "PREFIXED")
@@ -107,7 +112,8 @@ func TestUsersAndTheirRights(t *testing.T) {
 	shop.does("topics list", exitFailure, "refused the login")
 
 	for _, line := range []string{"add a -t t", "add a -o read", "add a -t t -o raed", "add a -t t* -o read", "add a -g g -o write",
-		"add a -t t -o read --host localhost", "add user:a -t t -o read", "remove a --all -t t"} {
+		"add a -t t -o read --host localhost", "add user:a -t t -o read", "remove a --all -t t",
+		"add sh* --deny -t t -o read", "add a,b --deny -t t -o read", "add a -t t -o read --host="} {
 		admin.does("acls "+line, exitUsage)
 	}
 }
@@ -123,7 +129,7 @@ func TestWhyAClientIsNotLetIn(t *testing.T) {
 		{"ssl.truststore.certificates", string(stranger), "unknown authority"},
 		{"sasl.mechanism", "PLAIN", "does not have sasl.mechanism=PLAIN"},
 		{"sasl.mechanism", "GSSAPI", "log in by PLAIN"},
-		{"sasl.jaas.config", `M required password="x`, "closing quote"},
+		{"sasl.jaas.config", `M required password="x;`, "closing quote"},
 		{"sasl.jaas.config", "", `username="NAME"`},
 	} {
 		s.but(c[0], c[1]).does("topics list", exitFailure, c[2])

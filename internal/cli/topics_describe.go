@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ type describedTopic struct {
 	Internal   bool                 `json:"internal"`
 	Configs    map[string]string    `json:"configs"`
 	Partitions []describedPartition `json:"partitions"`
+	// ConfigsError is why Configs is empty.
+	ConfigsError string `json:"configsError,omitempty"`
 }
 
 // describedPartition is one partition; -1 stands for what the broker did not tell.
@@ -94,7 +97,7 @@ func describeTopics(ctx context.Context, adm *admin, topics []string, allConfigs
 		return nil, err
 	}
 	configs, err := adm.DescribeTopicConfigs(ctx, topics...)
-	if err != nil {
+	if err != nil && !errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return nil, fmt.Errorf("describe configs: %w", err)
 	}
 	sizes := partitionSizes(ctx, adm, details)
@@ -116,10 +119,15 @@ func describeTopics(ctx context.Context, adm *admin, topics []string, allConfigs
 			out.Partitions = append(out.Partitions, part)
 		}
 		config, err := configs.On(topic, nil)
-		if err == nil {
-			err = config.Err
+		if err != nil { // one refusal takes the answers for other topics with it
+			var own kadm.ResourceConfigs
+			if own, err = adm.DescribeTopicConfigs(ctx, topic); err == nil {
+				config, err = own.On(topic, nil)
+			}
 		}
-		if err != nil {
+		if err = cmp.Or(err, config.Err); errors.Is(err, kerr.TopicAuthorizationFailed) {
+			out.ConfigsError = "the settings are not shown: that needs DESCRIBE_CONFIGS on the topic"
+		} else if err != nil {
 			return nil, fmt.Errorf("configs of topic %s: %w", topic, err)
 		}
 		for _, c := range config.Configs {
@@ -156,6 +164,11 @@ func partitionSizes(ctx context.Context, adm *admin, details kadm.TopicDetails) 
 
 func (d *describedTopic) write(w io.Writer) error {
 	fmt.Fprintf(w, "topic %s\nid    %s\n", d.Topic, d.ID)
+	if d.ConfigsError != "" {
+		if _, err := fmt.Fprintln(w, "note ", d.ConfigsError); err != nil {
+			return err
+		}
+	}
 	names := make([]string, 0, len(d.Configs))
 	for name := range d.Configs {
 		names = append(names, name)

@@ -194,5 +194,8 @@ func readPassword(cmd *cobra.Command, file string) (password string, err error) 
 	if err != nil {
 		return "", fmt.Errorf("--password-file: %w", err)
 	}
+	if password != strings.TrimSpace(password) {
+		cmd.PrintErrln("warning: the password begins or ends with a blank, which counts as a part of it")
+	}
 	return password, nil
 }

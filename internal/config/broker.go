@@ -21,8 +21,8 @@ func ValidateBroker(l Layers, perBroker bool, configs map[string]string) error {
 			if err != nil {
 				return named(err, name)
 			}
-			if d.Name != name && slices.Contains(clusterListenerKeys, d.Name) && v.Int < 1 {
-				return fmt.Errorf("%s must be at least 1", name)
+			if err := checkListenerLimit(name, d, v); err != nil {
+				return err
 			}
 		}
 	}
@@ -80,6 +80,14 @@ var perListener = []string{
 // clusterListenerKeys may be changed for all brokers even with a listener prefix
 // (DynamicBrokerConfig.CLUSTER_LEVEL_LISTENER_CONFIGS).
 var clusterListenerKeys = []string{"max.connection.creation.rate", "num.network.threads", "max.connections"}
+
+// checkListenerLimit refuses a limit that would close a listener to all.
+func checkListenerLimit(name string, d *Definition, v Value) error {
+	if d.Name != name && slices.Contains(clusterListenerKeys, d.Name) && v.Int < 1 {
+		return fmt.Errorf("%s must be at least 1", name)
+	}
+	return nil
+}
 
 // poolKeys are numbers of threads.
 var poolKeys = []string{

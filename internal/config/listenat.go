@@ -91,6 +91,17 @@ func AdvertiseAt(props map[string]string, address string) {
 	props["advertised.listeners"] = strings.Join(list, ",")
 }
 
+// ListenerWith names a listener for clients that speaks protocol, by preference the one that ListenAt keeps; "" if there is none.
+func ListenerWith(props map[string]string, protocol string) (name string) {
+	ls, _ := Layers{Static: addressesOf(props)}.Listeners("") // Load tells what is wrong
+	for _, e := range ls.Bind {
+		if e.Protocol == protocol && (name == "" || e.Name == ls.InterBroker) {
+			name = e.Name
+		}
+	}
+	return name
+}
+
 // addressesOf holds what Layers.Listeners asks for, as far as it can be read.
 func addressesOf(props map[string]string) *Static {
 	s := &Static{props: map[string]string{}, values: map[string]Value{}}

@@ -103,7 +103,12 @@ func whyUnheeded(s *Static, name string, listeners []Endpoint) string {
 	provider, _, hasKey := strings.Cut(placeholder, ":")
 	prefix := strings.TrimSuffix(name, s.definition(name).Name)
 	_, mechanism, _ := strings.Cut(strings.TrimPrefix(prefix, "listener.name."), ".")
+	speaks := func(protocol string) bool {
+		return slices.ContainsFunc(listeners, func(e Endpoint) bool { return e.Protocol == protocol })
+	}
 	switch {
+	case name == "ssl.client.auth" && !strings.EqualFold(s.values[name].Text, "none") && speaks("SASL_SSL") && !speaks("SSL"):
+		return "has no effect: for SASL_SSL it needs the prefix listener.name.LISTENER."
 	case closed && hasKey && s.providers[provider] == nil:
 		return "is taken as it stands: its ${…} names none of config.providers"
 	case mechanism == "" && strings.HasSuffix(name, "sasl.jaas.config"):

@@ -104,6 +104,9 @@ func (p *properties) take(text string) error {
 		return fmt.Errorf(`line %d: \u must be followed by four hexadecimal digits; a backslash itself is written \\`, p.number)
 	}
 	for name, value := range props {
+		if what := cutShort(name, value); what != "" {
+			return fmt.Errorf(`line %d: %s; if it has several lines, end each but the last with \`, p.number, what)
+		}
 		if line, twice := p.first[name]; twice {
 			p.warn(name, "%s is set on line %d and again on line %d, which counts", name, line, p.number)
 		}
@@ -114,6 +117,21 @@ func (p *properties) take(text string) error {
 		p.given = append(p.given, Given{Name: name, Value: value, Where: fmt.Sprintf("line %d of %s", p.number, p.file)})
 	}
 	return nil
+}
+
+// cutShort tells of a secret whose further lines would be taken for the names of settings, and shown.
+func cutShort(name, value string) string {
+	text := strings.TrimSpace(value)
+	ends := text == "" || strings.HasSuffix(text, "}") || strings.LastIndex(text, ";") > strings.LastIndex(text, `"`)
+	switch {
+	case strings.Count(name+text, "-----BEGIN") > strings.Count(text, "-----END"):
+		return "a PEM text lacks its -----END"
+	case strings.HasSuffix(name, "sasl.jaas.config") && !ends:
+		return "a JAAS entry lacks its closing semicolon"
+	case strings.HasPrefix(name, "-----"), strings.HasSuffix(name, "LoginModule"):
+		return "a value stands in the place of a name"
+	}
+	return ""
 }
 
 func (p *properties) warn(name, format string, args ...any) {
@@ -138,8 +156,11 @@ func lostBackslash(text string) string {
 
 // ShownValue is a value as it may be shown: passwords never are, nor what belongs to a name nobody knows.
 func ShownValue(name, value string) string {
-	if d := (*Static)(nil).definitionOf(name); d == nil || d.Sensitive {
+	if d := (*Static)(nil).definitionOf(name); !authorizerKey(name) && (d == nil || d.Sensitive) {
 		return "[hidden]"
+	}
+	if scheme, rest, _ := strings.Cut(value, "://"); strings.HasSuffix(name, ".url") && strings.Contains(rest, "@") {
+		return scheme + "://[hidden]" + rest[strings.LastIndex(rest, "@"):]
 	}
 	return value
 }

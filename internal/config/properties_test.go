@@ -173,3 +173,19 @@ func TestNeverIsNever(t *testing.T) {
 		t.Errorf("%v", l.Minutes("offsets.retention.minutes"))
 	}
 }
+
+func TestSecretsOfSeveralLines(t *testing.T) {
+	for _, text := range []string{
+		"ssl.keystore.key=-----BEGIN PRIVATE KEY-----\nSECRET\n-----END PRIVATE KEY-----",
+		"ssl.keystore.key=\n-----BEGIN PRIVATE KEY-----\nSECRET\n-----END PRIVATE KEY-----",
+		"sasl.jaas.config=M required a=\";\" password=\n\"SECRET\";",
+		"sasl.jaas.config=\na.PlainLoginModule required password=\n\"SECRET\";",
+	} {
+		if _, warnings, err := ReadProperties("f", strings.NewReader(text)); err == nil || strings.Contains(fmt.Sprint(warnings, err), "SECRET") {
+			t.Errorf("%q: %v, %v", text, warnings, err)
+		}
+		if _, err := ParseProperties(strings.NewReader(strings.ReplaceAll(text, "\n", " \\\n"))); err != nil {
+			t.Error(err)
+		}
+	}
+}

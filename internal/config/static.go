@@ -54,9 +54,10 @@ func Load(props map[string]string) (*Static, []Warning, error) {
 			errs = append(errs, advised(named(err, name), d, s.props[name]))
 			continue
 		}
+		errs = append(errs, checkListenerLimit(name, d, v))
 		s.values[name] = v
 	}
-	if len(errs) == 0 {
+	if errors.Join(errs...) == nil {
 		l := Layers{Static: s}
 		errs = append(errs, crossCheck(l), unsupported(l))
 	}

@@ -1,6 +1,10 @@
 package metadata
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/samsalog/samsa/internal/stored"
+)
 
 // The order of the features in a broker's registration means nothing to Apache Kafka, whose own is that of a hash map. So it
 // can tell who served a directory last, in a place that every start of either broker overwrites.
@@ -17,3 +21,10 @@ func (b *Broker) Unguarded() bool { return slices.Equal(b.Features, SupportedFea
 
 // IsSamsa reports whether b was registered by Samsa.
 func (b *Broker) IsSamsa() bool { return b.Unguarded() || slices.Equal(b.Features, GuardedFeatures()) }
+
+// Guarded returns the record that amends b, in the same epoch, so that it is not Unguarded.
+func (b *Broker) Guarded() stored.Message {
+	amended := *b
+	amended.Features = GuardedFeatures()
+	return amended.record()
+}

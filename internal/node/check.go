@@ -23,14 +23,22 @@ func Check(ctx context.Context, o Options) error {
 			return err // there are no keys to try yet
 		}
 	}
-	return n.run(ctx, n.authorize, n.openDoors, n.guardConsole, n.checkACLs)
+	return n.run(ctx, n.authorize, n.openDoors, n.warnOfDoors, n.guardConsole, n.checkACLs)
 }
 
 // checkACLs leaves what else is wrong with the directory to the start.
 func (n *Node) checkACLs(context.Context) error {
+	if image := n.storedImage(); image != nil {
+		return n.acceptACLs(image)
+	}
+	return nil
+}
+
+// storedImage reads the metadata without a lock or a write; nil if there is none to be read.
+func (n *Node) storedImage() *metadata.Image {
 	if meta, err := checkpoint.ReadMetaProperties(n.fs, filepath.Join(n.metadataDir(), layout.MetaPropertiesFile)); err == nil {
 		if found, err := metadata.Look(n.fs, n.metadataDir(), meta.ClusterID); err == nil && !found.New {
-			return n.acceptACLs(found.Image)
+			return found.Image
 		}
 	}
 	return nil

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/console"
@@ -30,7 +32,7 @@ func (n *Node) guardConsole(context.Context) error {
 	if at < 0 {
 		return fmt.Errorf("%s=%s names no listener with TLS; an empty value leaves the HTTP pages open", securedAs, name)
 	}
-	n.guard = consoleGuard{Node: n, at: at, early: n.doors[at]}
+	n.guard = consoleGuard{Node: n, at: at, early: n.doors[at], failures: new(failures)}
 	return nil
 }
 
@@ -38,7 +40,19 @@ type consoleGuard struct {
 	*Node
 	at int // in doors
 	// early serves probes during the start, which may still replace the door.
-	early door
+	early    door
+	failures *failures
+}
+
+// failures counts wrong passwords, and has the Unix time of the last line about them.
+type failures struct{ count, logged atomic.Int64 }
+
+// logFailure writes a line in ten seconds at most. The user is left out: it may be a password in the wrong place.
+func (g consoleGuard) logFailure(v console.Visitor) {
+	count, last, now := g.failures.count.Add(1), g.failures.logged.Load(), time.Now().Unix()
+	if now-last >= 10 && g.failures.logged.CompareAndSwap(last, now) {
+		g.log.Warn("wrong user or password for an HTTP page", "from", v.IP, "since_start", count)
+	}
 }
 
 // TLS implements console.Guard.
@@ -56,6 +70,9 @@ func (g consoleGuard) Admit(v console.Visitor, op acl.Operation) error {
 	}
 	principal, known := g.doors[g.at].identify(v)
 	if !known {
+		if v.User+v.Password != "" {
+			g.logFailure(v)
+		}
 		return console.ErrUnknown
 	}
 	if a := g.authorizer; a != nil && !a.Policy.Decide(a.ACLs(), acl.NewWho(principal, v.IP), op, acl.Cluster, acl.ClusterName).Allowed {

@@ -21,7 +21,8 @@ type door struct {
 	logins *login.Listener
 }
 
-// openDoors reads keys and users as the static settings name them, before anything is written.
+// openDoors reads keys and users as the static settings name them, before anything is written. Where those fail, an admin
+// client may have replaced them.
 func (n *Node) openDoors(ctx context.Context) error {
 	l := n.layers(nil)
 	ls, err := l.Listeners("")
@@ -30,7 +31,14 @@ func (n *Node) openDoors(ctx context.Context) error {
 	}
 	n.doors = make([]door, len(ls.Bind))
 	for i, e := range ls.Bind {
-		if n.doors[i], err = n.openDoor(ctx, e, l); err != nil {
+		if n.doors[i], err = n.openDoor(ctx, e, l); err == nil {
+			continue
+		}
+		if stored := n.layers(n.storedImage()); n.doors[i].altered(stored) {
+			n.log.Warn("a listener's static settings cannot be used; trying the dynamic ones", "listener", e.Name, "error", err)
+			n.doors[i], err = n.openDoor(ctx, e, stored)
+		}
+		if err != nil {
 			return fmt.Errorf("listener %s: %w", e.Name, err)
 		}
 	}

@@ -91,7 +91,7 @@ type step func(context.Context) error
 func (n *Node) steps() []step {
 	anyRole := []step{n.authorize, n.openDoors, n.guardConsole, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
 	asController := []step{n.openMetadata, n.control}
-	asBroker := []step{n.loadLogs, n.alterDoors, n.bind, n.register, n.host, n.serve, n.sweepTokens}
+	asBroker := []step{n.loadLogs, n.alterDoors, n.warnOfDoors, n.bind, n.register, n.host, n.serve, n.sweepTokens}
 	return slices.Concat(anyRole, asController, asBroker)
 }
 

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/config"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/secured"
 )
@@ -34,6 +34,8 @@ type Securing struct {
 	Password string
 	// Hosts are names for the certificate, beside the advertised one and the loopback addresses.
 	Hosts []string
+	// AllDirs insists on the log directories that the node last ran with.
+	AllDirs bool
 }
 
 // ErrNoUser is a directory that would be secured without anybody who can log in.
@@ -48,7 +50,7 @@ func Secure(ctx context.Context, o Options, s Securing) (*secured.Dir, error) {
 		return nil, err
 	}
 	host, err := n.securedHost()
-	if err != nil {
+	if err = cmp.Or(err, n.checkDirs(s.AllDirs)); err != nil {
 		return nil, err
 	}
 	s.Hosts = slices.Concat(s.Hosts, []string{host, "localhost", "127.0.0.1", "::1"})
@@ -62,12 +64,15 @@ func Secure(ctx context.Context, o Options, s Securing) (*secured.Dir, error) {
 			s.Hosts = append(s.Hosts, machine)
 		}
 	}
-	// A new directory is private, for its records and credentials are not encrypted.
-	if err := cmp.Or(n.fs.MkdirAll(filepath.Dir(dir.Path), 0o755), n.fs.MkdirAll(dir.Path, 0o700)); err != nil {
-		return nil, err
+	isNew := !n.holds(layout.MetaPropertiesFile)
+	shield := func(context.Context) error {
+		for _, path := range n.allDirs() {
+			dir.Shield(path, isNew)
+		}
+		return nil
 	}
 	furnish := func(context.Context) error { return n.furnish(dir, s) }
-	if err := n.run(ctx, n.authorize, n.openDirectories, n.openMetadata, n.control, furnish); err != nil {
+	if err := n.run(ctx, n.authorize, n.openDirectories, shield, n.openMetadata, n.control, furnish); err != nil {
 		return nil, err
 	}
 	return dir, errors.Join(n.store.Close(), n.dirs.Close())
@@ -97,6 +102,11 @@ func (n *Node) furnish(dir *secured.Dir, s Securing) error {
 	image := n.store.Image()
 	if image.MetadataVersion() < metadata.ScramVersion {
 		return errors.New("users need metadata.version 3.5-IV2 or later: raise it with kafka-features first")
+	}
+	if last := image.Brokers[n.nodeID()]; last != nil && last.Unguarded() { // or losing the keys would open it again
+		if _, err := n.store.Append(last.Guarded()); err != nil {
+			return err
+		}
 	}
 	if err := dir.Certify(s.Hosts, n.now()); err != nil || s.User == "" {
 		return err

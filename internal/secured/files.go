@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,8 @@ type Dir struct {
 	Host string
 	// Written are the files that have been made or replaced so far.
 	Written []string
+	// Warnings are what is left for a person to do.
+	Warnings []string
 }
 
 // File returns the path of a file in d.
@@ -34,6 +37,17 @@ func (d *Dir) File(name string) string { return filepath.Join(d.Path, name) }
 // ClientFile returns the path of a user's client settings.
 func (d *Dir) ClientFile(user string) string {
 	return d.File(layout.ClientPrefix + user + ".properties")
+}
+
+// Shield keeps other accounts out of a new log directory, for records and credentials are not encrypted. Of an old one it
+// only warns: a backup may depend on its mode.
+func (d *Dir) Shield(path string, isNew bool) {
+	if runtime.GOOS == "windows" || isNew && os.Chmod(path, 0o700) == nil {
+		return
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode()&0o007 != 0 {
+		d.Warnings = append(d.Warnings, "other accounts can read the records and credentials in "+path+"; chmod 700 ends that")
+	}
 }
 
 // Certify sees to it that the broker has a certificate for hosts, and for those that it had one for.

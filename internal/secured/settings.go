@@ -1,6 +1,7 @@
 package secured
 
 import (
+	"cmp"
 	"path/filepath"
 	"strings"
 
@@ -31,23 +32,38 @@ func Find(fsys vfs.FS, dirs []string) string {
 
 // Defaults returns the settings that a secured directory adds to the given ones. Without listeners, it listens at address.
 func Defaults(dir string, given map[string]string, address string) map[string]string {
-	props := map[string]string{
+	listeners := cmp.Or(given["listeners"], Listener+"://"+address)
+	listener := config.ListenerWith(config.Merge(given, map[string]string{"listeners": listeners}), Listener)
+	props := config.Merge(keyDefaults(dir, given), map[string]string{
 		"authorizer.class.name":   config.StandardAuthorizer,
-		"samsa.http.secured.as":   Listener,
+		"samsa.http.secured.as":   cmp.Or(listener, Listener),
 		"sasl.enabled.mechanisms": Mechanism,
-	}
-	if given["ssl.keystore.location"]+given["ssl.keystore.key"] == "" {
-		props["ssl.keystore.type"], props["ssl.keystore.location"] = "PEM", filepath.Join(dir, layout.BrokerKeyFile)
-	}
+	})
 	for name := range given {
 		delete(props, name)
 	}
 	if given["listeners"] == "" {
-		props["listeners"] = Listener + "://" + address
+		props["listeners"] = listeners
 	}
-	hasListener := strings.Contains(strings.ToUpper(props["listeners"]+given["listeners"]), Listener+"://")
-	if hasListener && given["inter.broker.listener.name"]+given["security.inter.broker.protocol"] == "" {
-		props["inter.broker.listener.name"] = Listener
+	if listener != "" && given["inter.broker.listener.name"]+given["security.inter.broker.protocol"] == "" {
+		props["inter.broker.listener.name"] = listener
+	}
+	return props
+}
+
+// keyDefaults give the directory's key to the listeners that have none of their own.
+func keyDefaults(dir string, given map[string]string) map[string]string {
+	const kind, location, key = "ssl.keystore.type", "ssl.keystore.location", "ssl.keystore.key"
+	if given[location]+given[key] != "" {
+		return nil
+	}
+	props := map[string]string{kind: "PEM", location: filepath.Join(dir, layout.BrokerKeyFile)}
+	for name, value := range given {
+		if prefix, ok := strings.CutSuffix(name, location); ok && value != "" {
+			props[prefix+kind] = cmp.Or(given[kind], "JKS")
+		} else if prefix, ok := strings.CutSuffix(name, key); ok && value != "" {
+			props[prefix+location] = ""
+		}
 	}
 	return props
 }
