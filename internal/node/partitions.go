@@ -118,5 +118,8 @@ func (n *Node) CreateTopic(name string, partitions int32, configs map[string]str
 // Expire does now what is otherwise done every few minutes, for a clock that has jumped: transactions time out, and committed
 // offsets, transactional ids, records and delegation tokens reach the end of their retention.
 func (n *Node) Expire(ctx context.Context) error {
+	if n.stopping.Load() {
+		return nil
+	}
 	return errors.Join(n.txns.Expire(ctx), n.groups.Expire(), n.dirs.Retain(), n.ctl.RemoveExpiredTokens())
 }
