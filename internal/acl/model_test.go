@@ -144,7 +144,9 @@ func TestAgainstAModel(t *testing.T) {
 					acls = slices.Delete(acls, i, i+1)
 				}
 			},
-			"ask":    func(t *rapid.T) { op, kind, name = someOp.Draw(t, "op"), someType.Draw(t, "type"), someName.Draw(t, "name") },
+			"ask": func(t *rapid.T) {
+				op, kind, name = someOp.Draw(t, "op"), someType.Draw(t, "type"), someName.Draw(t, "name")
+			},
 			"filter": func(t *rapid.T) { checkFilter(t, set, acls) },
 			"": func(t *rapid.T) { // the last question again, which the clients remember
 				for m, s := range clients {

@@ -112,6 +112,8 @@ func BenchmarkRights(b *testing.B) {
 		run("one topic", func(int) { s.May(0, Write, Topic, "orders") })
 		run("topics by turns", func(i int) { s.May(0, Write, Topic, [...]string{"orders", "refunds"}[i%2]) })
 		run("not remembered", func(int) { s.Could(0, Write, Topic, "orders") })
-		run("one more ACL", func(i int) { set.With([16]byte{byte(i)}, Entry{Topic, Literal, "orders", "User:02500x", "*", Read, Allow}) })
+		run("one more ACL", func(i int) {
+			set.With([16]byte{byte(i)}, Entry{Topic, Literal, "orders", "User:02500x", "*", Read, Allow})
+		})
 	}
 }
