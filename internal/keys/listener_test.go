@@ -169,7 +169,7 @@ func TestChangedFilesAreNoticed(t *testing.T) {
 	}
 	link := filepath.Join(s.dir, "link") // as Kubernetes swaps a secret
 	if err := os.Symlink(s.write("next", next), link); err != nil {
-		t.Skip(err)
+		t.Skip("no symbolic links here: ", err)
 	}
 	wantError(t, os.Rename(link, filepath.Join(s.dir, "key")), "")
 	if !l.Config().Certificates[0].Leaf.Equal(must(ParsePair(next)).Leaf) {

@@ -76,8 +76,8 @@ func FuzzMappingRules(f *testing.F) {
 		f.Add("RULE:.*CN=([^,]*).*/$1/L", string(must(hex.DecodeString(row[1]))))
 	}
 	f.Fuzz(func(t *testing.T, rules, subject string) {
-		if len(rules) > 400 || len(subject) > 200 { // the time is their product
-			t.Skip()
+		if len(rules) > 400 || len(subject) > 200 {
+			t.Skip("too long: the time is the product of both lengths")
 		}
 		if name, err := distinguishedName([]byte(subject)); err == nil {
 			subject = name
