@@ -10,9 +10,6 @@ rm -rf "$out/adopt"; mkdir -p "$said"
 state() { (cd "$adopt_dir" && find . -type f -printf '%P %m %s\n' | sort && find . -type f | sort | xargs sha256sum && find . -type d | sort) >"$1"; }
 # kafka_start: Kafka serves the directory; its log begins anew.
 kafka_start() { rm -f "$out/kafka-$port/kafka.log"; start_kafka "$adopt_dir" "$port"; }
-# no_errors NAME: Kafka's log has none, but for its complaints about a slow machine.
-# That a busy machine was slow is no error, nor that a controller registers while it is elected, as Kafka does on a directory of its own.
-no_errors() { if grep -E ' (ERROR|FATAL) ' "$out/kafka-$port/kafka.log" | grep -vE 'EventPerformanceMonitor|handling request RequestHeader\(apiKey=CONTROLLER_REGISTRATION' >>"$log"; then bad "$1"; else ok "$1"; fi; }
 
 port=$(free_port); addr=127.0.0.1:$port B="--bootstrap-server 127.0.0.1:$port"
 kafka_start || { bad "Apache Kafka did not start"; return 0; }
@@ -63,7 +60,7 @@ kafka_start || { bad "Apache Kafka takes the directory back"; return 0; }
 seq 1 3000 | sed 's/.*/&:again/' | "$samsa" produce compacted --bootstrap "$addr" --key-separator : --quiet
 seq 1 3000 | "$samsa" produce orders --bootstrap "$addr" --quiet
 stop_process "$kafka_pid" KILL
-no_errors "Kafka logged no error after Samsa"
+no_kafka_errors "Kafka logged no error after Samsa" "$port"
 
 expect "what is given up is told" "^orders-[0-2]: offsets [0-9]+ to [0-9]+ are given up" "$samsa" adopt --rollback "$out/adopt/savepoint"
 expect "what comes back is told" "^gone-0: was deleted and comes back" "$samsa" adopt --rollback "$out/adopt/savepoint"
@@ -75,5 +72,5 @@ java_tool GetOffsetShell $B --exclude-internal-topics >"$said/ends-back" 2>>"$lo
 for f in ends ends-back; do grep -E '^(orders|compacted):' "$said/$f" | sort >"$said/$f-quiet"; done
 same "the ends of the logs are back" "$said/ends-quiet" "$said/ends-back-quiet"
 stop_process "$kafka_pid"
-no_errors "Kafka logged no error after the rollback"
+no_kafka_errors "Kafka logged no error after the rollback" "$port"
 check "verify finds nothing wrong" "$samsa" verify "$adopt_dir"

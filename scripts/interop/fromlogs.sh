@@ -16,7 +16,7 @@ adopted() {
 # done_with NAME: it stops, and has logged no error; that a loaded machine was slow is none.
 done_with() {
   stop_process "$kafka_pid"; kafka_settings=
-  if grep -E ' (ERROR|FATAL) ' "$out/kafka-$port/kafka.log" | grep -vE 'Exceptionally slow|handling request RequestHeader\(apiKey=CONTROLLER_REGISTRATION' >>"$log"; then bad "Kafka logged no error on $1"; else ok "Kafka logged no error on $1"; fi
+  no_kafka_errors "Kafka logged no error on $1" "$port"
 }
 
 before=$(cd "$out/fromlogs" && find . -type f | sort | xargs sha256sum)

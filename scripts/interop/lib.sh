@@ -18,7 +18,12 @@ begin() { part=$1 passed=0 failed=0 skipped=0 part_start=$SECONDS; log=$out/$par
 
 ok() { passed=$((passed + 1)); echo "--- ok: $1" >>"$log"; }
 
-bad() { failed=$((failed + 1)); echo "--- FAILED: $1" >>"$log"; echo "  $part: FAILED: $1 (see ${log#"$root"/})" >&2; }
+# bad also keeps the lines before the failure, for the end of the output: of a run elsewhere, that may be all there is to read.
+bad() {
+  failed=$((failed + 1))
+  { tail -n 3 "$log" | cut -c1-300; echo "$part: FAILED: $1"; } >>"$out/failures"
+  echo "--- FAILED: $1" >>"$log"; echo "  $part: FAILED: $1 (see ${log#"$root"/})" >&2
+}
 
 skip() { skipped=$((skipped + 1)); echo "--- skipped: $1" >>"$log"; echo "  $part: skipped: $1"; }
 
@@ -41,6 +46,7 @@ run_lanes() {
   INTEROP_LANE=lane1 "$0" "${lane1[@]}" > >(tee "$out/lane1/total") & local one=$! failed=0
   INTEROP_LANE=lane2 "$0" "${lane2[@]}" > >(tee "$out/lane2/total") || failed=1
   wait "$one" || failed=1
+  cat "$out"/lane?/failures 2>/dev/null
   return $failed
 }
 
@@ -205,10 +211,20 @@ start_kafka() {
   return 1
 }
 
-# free_port prints a port that nobody listens on now.
+# What Kafka logs as an error on a directory of its own too: a busy machine was slow, or its controller registered while it was elected.
+kafkas_own_errors='EventPerformanceMonitor|Exceptionally slow|handling request RequestHeader\(apiKey=CONTROLLER_REGISTRATION'
+
+# no_kafka_errors NAME PORT: passes when the Kafka of that port has logged no other error.
+no_kafka_errors() {
+  if grep -E ' (ERROR|FATAL) ' "$out/kafka-$2/kafka.log" | grep -vE "$kafkas_own_errors" >>"$log"; then bad "$1"; else ok "$1"; fi
+}
+
+# free_port prints a port that nobody listens on now, with room for three more after it. Each lane has a range of its own, below
+# the ports that the system gives to clients: none of them takes it while its broker restarts.
 free_port() {
-  local p
-  for p in $(seq $((20000 + RANDOM % 20000)) 2 60000); do
+  local p first=20000
+  [ "${INTEROP_LANE:-}" != lane2 ] || first=26000
+  for p in $(seq $((first + RANDOM % 1400 * 4)) 4 $((first + 5996))); do
     (exec 3<>"/dev/tcp/127.0.0.1/$p") 2>/dev/null || { echo "$p"; return 0; }
   done
   return 1

@@ -29,7 +29,7 @@ accepts() {
   if start_kafka "$dir" "$port"; then ok "$name: Apache Kafka starts"; else bad "$name: Apache Kafka starts"; return; fi
   served "127.0.0.1:$port" "$dir.served"
   stop_process "$kafka_pid"
-  if grep -E ' (ERROR|FATAL) ' "$out/kafka-$port/kafka.log" >>"$log"; then bad "$name: Apache Kafka logged an error"; else ok "$name: Apache Kafka logged no error"; fi
+  no_kafka_errors "$name: Apache Kafka logged no error" "$port"
   missing=$(comm -23 "$repaired/whole" "$dir.served" | wc -l)
   if [ -z "$(comm -13 "$repaired/whole" "$dir.served" | head -n 1)" ] && [ "$missing" -le "$most" ]; then ok "$name: $missing of $(wc -l <"$repaired/whole") records are missing"; else
     comm -13 "$repaired/whole" "$dir.served" | head -n 3 >>"$log"; bad "$name: $missing records are missing, at most $most should be, or others have come"; fi
@@ -114,5 +114,5 @@ port=$(free_port)
 if kafka_settings="log.dirs=$dir,$other" start_kafka "$dir" "$port"; then ok "Apache Kafka starts on both"; else bad "Apache Kafka starts on both"; return 0; fi
 whole "127.0.0.1:$port" "Apache Kafka"
 stop_process "$kafka_pid"
-if grep -E ' (ERROR|FATAL) ' "$out/kafka-$port/kafka.log" >>"$log"; then bad "Apache Kafka logged an error"; else ok "Apache Kafka logged no error"; fi
+no_kafka_errors "Apache Kafka logged no error" "$port"
 if [ -z "$(find "$dir" "$other" -maxdepth 1 -name '*-stray')" ]; then ok "Apache Kafka set nothing aside"; else bad "Apache Kafka set something aside"; fi

@@ -94,7 +94,7 @@ judge_logs() {
   [ "$2" = first ] && { read_to[$file]=$(wc -l <"$file"); return; } # nobody but Kafka has been here yet
   found=$(tail -n +$((${read_to[$file]:-0} + 1)) "$file" | grep -E "$worry" | grep -vE "$but")
   read_to[$file]=$(wc -l <"$file")
-  if [ -z "$found" ]; then ok "$1: nothing to complain of"; else echo "$found" | head -n 20 >>"$log"; bad "$1: $(head -n 1 <<<"$found" | cut -c1-200)"; fi
+  if [ -z "$found" ]; then ok "$1: nothing to complain of"; else grep -F -A 1 -m 20 -- "$found" "$file" >>"$log"; bad "$1: $(head -n 1 <<<"$found" | cut -c1-200)"; fi
 }
 
 # start_next: the other broker than the last.

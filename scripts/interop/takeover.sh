@@ -43,7 +43,7 @@ seq 1 100 | "$samsa" produce by-samsa --bootstrap "$kafka_addr" --quiet && ok "K
 check "commit as Kafka" "$samsa" consume by-samsa --bootstrap "$kafka_addr" --group handed --count 500
 contents "$kafka_addr" "$out/handed/3-kafka"; committed "$kafka_addr" "$out/handed/3-kafka-group"
 stop_process "$kafka_pid"
-if grep -qE ' (ERROR|FATAL) ' "$out/kafka-$kafka_port/kafka.log"; then grep -E ' (ERROR|FATAL) ' "$out/kafka-$kafka_port/kafka.log" >>"$log"; bad "Kafka logged an error"; else ok "Kafka logged no error"; fi
+no_kafka_errors "Kafka logged no error" "$kafka_port"
 moved=$(find "$shared_dir" -maxdepth 1 -name '*-stray' | wc -l)
 if [ "$moved" = 0 ]; then ok "Kafka set nothing aside"; else bad "Kafka set $moved directories aside"; fi
 

@@ -50,7 +50,7 @@ mistakes() {
   expect "$name: what was written since is there" '^since$' "$samsa" consume remade-remade1 --count 1 --bootstrap "$addr"
   kept "$addr" "$dir.kafka"; same "$name: Apache Kafka serves everything" "$dir.whole" "$dir.kafka"
   check "$name: it takes records" sh -c "echo more | '$samsa' produce deleted --bootstrap $addr"
-  if grep -E ' (ERROR|FATAL) ' "$out/kafka-$port/kafka.log" | grep -vE 'Exceptionally slow|CONTROLLER_REGISTRATION' >>"$log"; then bad "$name: Apache Kafka logged an error"; else ok "$name: Apache Kafka logged no error"; fi
+  no_kafka_errors "$name: Apache Kafka logged no error" "$port"
   stop_process "$kafka_pid"
   start_samsa "$dir-copy" 127.0.0.1:0 --set log.retention.check.interval.ms=10 --set log.initial.task.delay.ms=0 || { bad "$name: Samsa starts"; return; }
   kept "$broker_addr" "$dir.samsa"; same "$name: Samsa serves everything" "$dir.whole" "$dir.samsa"

@@ -267,6 +267,9 @@ public final class SwapClients {
             StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2, StreamsConfig.consumerPrefix("auto.offset.reset"), "earliest",
             StreamsConfig.consumerPrefix("default.api.timeout.ms"), "120000", StreamsConfig.producerPrefix("max.block.ms"), "120000",
             StreamsConfig.STATE_DIR_CONFIG, System.getenv("SWAP_STATE"));
+        s.put(StreamsConfig.producerPrefix("max.in.flight.requests.per.connection"), 1);
+        // With Streams' ten seconds a transaction expires while Kafka starts, which then logs its next batch as an error.
+        s.put(StreamsConfig.producerPrefix("transaction.timeout.ms"), 120000);
         s.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, 2);
         s.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, 100);
         s.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
