@@ -244,6 +244,9 @@ func (o *outbound) region(g *vfs.Region) error {
 
 // chunk is how many bytes of a region to send at a time.
 func (o *outbound) chunk() int {
+	if o.c.listener.Keys != nil {
+		return tlsBatchBytes - tlsRecordBytes // encrypted while it is in the processor's cache, and sent in one write
+	}
 	if o.c.s.pools.lent.Load() > manyLent {
 		return busyChunkBytes
 	}
