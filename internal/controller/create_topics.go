@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
@@ -66,7 +67,7 @@ func (c *Controller) createTopics(req *kmsg.CreateTopicsRequest, budget Budget) 
 // be -1 for the defaults. An internal topic is created with fewer replicas if there are not enough brokers
 // (field report X-12). A topic that exists already is returned as it is.
 func (c *Controller) CreateTopic(name string, partitions int32, rf int16, configs map[string]string) (*metadata.Topic, error) {
-	if c.o.ReadOnly && !internalTopics[name] {
+	if c.o.ReadOnly && !layout.InternalTopic(name) {
 		return nil, ReadOnly()
 	}
 	t := kmsg.NewCreateTopicsRequestTopic()
@@ -80,7 +81,7 @@ func (c *Controller) CreateTopic(name string, partitions int32, rf int16, config
 		if i.Topics.ByName(name) != nil {
 			return nil, nil
 		}
-		if internalTopics[name] {
+		if layout.InternalTopic(name) {
 			t.ReplicationFactor = c.reachable(i, name, t.ReplicationFactor)
 		}
 		if answer := n.all([]kmsg.CreateTopicsRequestTopic{t})[0]; answer.ErrorCode != 0 {

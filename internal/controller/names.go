@@ -5,7 +5,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 )
 
@@ -38,9 +37,6 @@ func CheckTopicName(name string) error {
 func isIllegal(c rune) bool {
 	return !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '_' || c == '-')
 }
-
-// internalTopics are those that Kafka makes for itself (Topic.isInternal).
-var internalTopics = map[string]bool{layout.OffsetsTopic: true, layout.TransactionsTopic: true, layout.ShareStateTopic: true}
 
 // metricName is what a topic name becomes in the names of metrics (Topic.unifyCollisionChars).
 func metricName(name string) string { return strings.ReplaceAll(name, ".", "_") }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/controller"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/wire"
@@ -190,7 +191,7 @@ func (c *produceCall) open(b *produced, records []byte, unknown int16) (fault *b
 	case c.h.deps.ReadOnly:
 		e := controller.ReadOnly()
 		return &batchFault{e.Code.Code, e.Message}
-	case internalTopic(b.topic) && c.r.ClientID != adminClientID:
+	case layout.InternalTopic(b.topic) && c.r.ClientID != adminClientID:
 		return &batchFault{code: kerr.InvalidTopicException.Code}
 	}
 	return nil

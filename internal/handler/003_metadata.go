@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
@@ -159,7 +160,7 @@ func forbidden(name *string, id record.UUID) kmsg.MetadataResponseTopic {
 // unknown is the answer for a name that is not a topic's.
 func (c *metadataCall) unknown(name string) kmsg.MetadataResponseTopic {
 	out := kmsg.NewMetadataResponseTopic()
-	out.Topic, out.IsInternal, out.ErrorCode = &name, internalTopic(name), kerr.UnknownTopicOrPartition.Code
+	out.Topic, out.IsInternal, out.ErrorCode = &name, layout.InternalTopic(name), kerr.UnknownTopicOrPartition.Code
 	if topicNameFault(name) != "" {
 		out.ErrorCode = kerr.InvalidTopicException.Code
 	}
@@ -183,7 +184,7 @@ func (c *metadataCall) find(name string) *metadata.Topic {
 	if t != nil || !c.creates() || topicNameFault(name) != "" {
 		return t
 	}
-	if !internalTopic(name) && !c.h.affords(c.r, c.h.deps.Config().Int("num.partitions")) {
+	if !layout.InternalTopic(name) && !c.h.affords(c.r, c.h.deps.Config().Int("num.partitions")) {
 		return nil
 	}
 	if err := c.h.autoCreate(name); err != nil {
@@ -214,7 +215,7 @@ func (c *metadataCall) operations(out *kmsg.MetadataResponseTopic) {
 
 func (c *metadataCall) describe(t *metadata.Topic) kmsg.MetadataResponseTopic {
 	out := kmsg.NewMetadataResponseTopic()
-	out.Topic, out.TopicID, out.IsInternal = &t.Name, t.ID, internalTopic(t.Name)
+	out.Topic, out.TopicID, out.IsInternal = &t.Name, t.ID, layout.InternalTopic(t.Name)
 	c.operations(&out)
 	out.Partitions = make([]kmsg.MetadataResponseTopicPartition, 0, len(t.Partitions))
 	for i, p := range t.Partitions {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
 )
@@ -100,7 +101,7 @@ func nextCursor(topic string, partition int32) *kmsg.DescribeTopicPartitionsResp
 // describedTopic describes up to limit partitions of a topic, from first on.
 func describedTopic(image *metadata.Image, name, listener string, first int32, limit int) kmsg.DescribeTopicPartitionsResponseTopic {
 	out := kmsg.NewDescribeTopicPartitionsResponseTopic()
-	out.Topic, out.IsInternal = &name, internalTopic(name)
+	out.Topic, out.IsInternal = &name, layout.InternalTopic(name)
 	t := image.Topics.ByName(name)
 	switch {
 	case t == nil && topicNameFault(name) != "":

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/controller"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/wire"
 )
 
@@ -27,7 +28,7 @@ func (h *Handler) streamsGroupHeartbeat(ctx context.Context, r *wire.Request) wi
 // refusedTopic finds a topic that an application cannot have: the broker's own, and those that no topic can be called.
 func refusedTopic(t *kmsg.StreamsGroupHeartbeatRequestTopology) (string, bool) {
 	for _, name := range topologyTopics(t) {
-		if internalTopic(name) || controller.CheckTopicName(name) != nil {
+		if layout.InternalTopic(name) || controller.CheckTopicName(name) != nil {
 			return name, true
 		}
 	}

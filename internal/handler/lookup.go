@@ -1,7 +1,6 @@
 package handler
 
 import (
-	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/record"
@@ -40,11 +39,6 @@ func presentLeader(i *metadata.Image, p *replica.Partition, id record.UUID, part
 		return -1, record.NoLeaderEpoch
 	}
 	return t.Partitions[partition].Leader, t.Partitions[partition].LeaderEpoch
-}
-
-// internalTopic reports whether only the broker itself writes to the topic.
-func internalTopic(name string) bool {
-	return name == layout.OffsetsTopic || name == layout.TransactionsTopic || name == layout.ShareStateTopic
 }
 
 // endpoint is where a broker is reached through the listener that a request came in on.

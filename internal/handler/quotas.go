@@ -40,8 +40,8 @@ func (h *Handler) fromBroker(r *wire.Request) bool {
 
 // throttle charges for a request, and has its reply say how long the client must wait.
 func (h *Handler) throttle(r *wire.Request, reply *wire.Reply) {
-	if a := h.account(r); a != nil {
-		reply.Throttle = max(reply.Throttle, charge(a, r, reply))
+	if r.Key != kmsg.Fetch.Int16() { // see chargeFetch
+		reply.Throttle = max(reply.Throttle, charge(h.account(r), r, reply))
 	}
 	if reply.Throttle == 0 {
 		return
@@ -56,10 +56,11 @@ func (h *Handler) throttle(r *wire.Request, reply *wire.Reply) {
 }
 
 func charge(a *quota.Account, r *wire.Request, reply *wire.Reply) (wait time.Duration) {
+	if a == nil {
+		return 0
+	}
 	now := time.Now()
 	switch req := r.Body.(type) {
-	case *kmsg.FetchRequest:
-		return 0 // see chargeFetch
 	case *kmsg.ShareFetchRequest:
 		// Its records are sent all the same: they are locked for this member, and count as delivered.
 		bytes := 0

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
+	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/wire"
 )
 
@@ -36,13 +37,13 @@ func addPartitionsRights() guard {
 func addedTopics(h *Handler, r *wire.Request, next func() wire.Reply) wire.Reply {
 	req := r.Body.(*kmsg.AddPartitionsToTxnRequest)
 	if !slices.ContainsFunc(req.Topics, func(t kmsg.AddPartitionsToTxnRequestTopic) bool {
-		return internalTopic(t.Topic) || !h.may(r, acl.Write, acl.Topic, t.Topic)
+		return layout.InternalTopic(t.Topic) || !h.may(r, acl.Write, acl.Topic, t.Topic)
 	}) {
 		return next()
 	}
 	resp, image := h.denial(req, lacking(acl.Topic)).(*kmsg.AddPartitionsToTxnResponse), h.deps.Metadata.Image()
 	for _, t := range resp.Topics {
-		if internalTopic(t.Topic) || !h.could(r, acl.Write, acl.Topic, t.Topic) {
+		if layout.InternalTopic(t.Topic) || !h.could(r, acl.Write, acl.Topic, t.Topic) {
 			continue
 		}
 		for i, p := range t.Partitions {

@@ -43,3 +43,8 @@ const (
 	TransactionsTopic = "__transaction_state"
 	ShareStateTopic   = "__share_group_state"
 )
+
+// InternalTopic reports whether only brokers write to a topic (Topic.isInternal).
+func InternalTopic(name string) bool {
+	return name == OffsetsTopic || name == TransactionsTopic || name == ShareStateTopic
+}
