@@ -82,7 +82,9 @@ func spoilt(files map[string][]byte, name string) map[string]map[string][]byte {
 		all[how][name] = data
 	}
 	for n := range data {
-		add(fmt.Sprint("cut at ", n), name, data[:n])
+		if how := fmt.Sprint("cut at ", n); n == 0 || longtest.Takes(name+how, 7) {
+			add(how, name, data[:n])
+		}
 		if longtest.On() || n%8 == 0 || n == len(data)-1 {
 			add(fmt.Sprint("zeros from ", n), name, append(data[:n:n], make([]byte, len(data)-n)...))
 		}

@@ -100,9 +100,11 @@ func parts(name string) []string {
 }
 
 // find returns the node at name.
-func (m *Mem) find(name string) (*memNode, error) {
+func (m *Mem) find(name string) (*memNode, error) { return m.walk(parts(name)) }
+
+func (m *Mem) walk(names []string) (*memNode, error) {
 	n := m.root
-	for _, p := range parts(name) {
+	for _, p := range names {
 		if !n.isDir() {
 			return nil, syscall.ENOTDIR
 		}
@@ -121,7 +123,7 @@ func (m *Mem) parent(name string) (*memNode, string, error) {
 	if len(ps) == 0 {
 		return nil, "", fs.ErrInvalid
 	}
-	dir, err := m.find(strings.Join(ps[:len(ps)-1], "/"))
+	dir, err := m.walk(ps[:len(ps)-1])
 	if err != nil {
 		return nil, "", err
 	}

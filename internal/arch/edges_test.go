@@ -394,6 +394,7 @@ func edges() []edge {
 		{"samsatest", "vfs", "files"},
 		{"samsatest", "internal/node", "a node for a test"},
 		{"test/internal/rig", "samsatest", "tests: brokers"},
+		{"test/internal/rig", "internal/longtest", "tests: how many run at a time"},
 		{"test/internal/rig", "record", "batches and offsets"},
 		{"test/internal/rig", "", "tests: a broker in a process of its own"},
 		{"cmd/samsa", "internal/cli", "main"},

@@ -55,6 +55,7 @@ func TestAdoptSolo(t *testing.T) {
 
 // TestServeReadOnlyWrongCommandLines: what does not fit together.
 func TestServeReadOnlyWrongCommandLines(t *testing.T) {
+	t.Parallel()
 	wants(t, adoptCLI("serve", "--read-only"), exitUsage)
 	wants(t, adoptCLI("serve", "--scratch", "x"), exitUsage)
 	wants(t, adoptCLI("serve", "some-directory"), exitUsage)
@@ -63,6 +64,7 @@ func TestServeReadOnlyWrongCommandLines(t *testing.T) {
 
 // TestAdoptListsWhatIsKept: some of each kind, and with --verbose all.
 func TestAdoptListsWhatIsKept(t *testing.T) {
+	t.Parallel()
 	dir := unpacked(t, "../adopt/testdata/kafka-4.4.0-security.tar.zst")
 	wants(t, adoptCLI("adopt", dir), exitOK, "SCRAM credentials: 2", "user s: SCRAM-SHA-512, 8192 iterations", "delegation tokens: 4", "DENY User:* from 10.0.0.2: ALL on CLUSTER",
 		"SCRAM credentials (2) are in force on", "the settings name no authorizer")

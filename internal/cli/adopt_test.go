@@ -69,6 +69,7 @@ func TestAdopt(t *testing.T) {
 }
 
 func TestAdoptFromSettings(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	dir := filepath.Join(root, "data")
 	served(t, dir, func(shell) {})
@@ -85,6 +86,7 @@ func TestAdoptFromSettings(t *testing.T) {
 }
 
 func TestAdoptWrongCommandLines(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	wants(t, adoptCLI("adopt"), exitUsage, "name the log directories")
 	wants(t, adoptCLI("adopt", filepath.Join(dir, "nowhere")), exitFailure, "Name the directories")

@@ -12,6 +12,7 @@ import (
 // TestPerfStatsPrintsKafkasColumns checks lines and numbers against what kafka-producer-perf-test prints
 // for the same latencies.
 func TestPerfStatsPrintsKafkasColumns(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	start := time.Unix(1000, 0)
 	stats := newPerfStats(&out, 100, time.Second, start)
@@ -29,6 +30,7 @@ func TestPerfStatsPrintsKafkasColumns(t *testing.T) {
 }
 
 func TestPerfStatsBoundsItsMemory(t *testing.T) {
+	t.Parallel()
 	stats := newPerfStats(&strings.Builder{}, 10*maxSampledLatencies, 0, time.Unix(0, 0))
 	if got := cap(stats.mu.sampled); got > maxSampledLatencies {
 		t.Errorf("room for %d latencies", got)
@@ -64,6 +66,7 @@ func TestPayloads(t *testing.T) {
 }
 
 func TestPayloadIsExactlyOneKind(t *testing.T) {
+	t.Parallel()
 	for _, o := range []payloadOptions{{size: -1}, {size: 10, monotonic: true}, {size: 0}, {size: -1, file: "missing"}} {
 		if _, err := o.source(); err == nil {
 			t.Errorf("%+v was accepted", o)
@@ -72,6 +75,7 @@ func TestPayloadIsExactlyOneKind(t *testing.T) {
 }
 
 func TestProducerProperties(t *testing.T) {
+	t.Parallel()
 	if _, err := parseProperties([]string{"acks=1 linger.ms=3", "batch.size=10"}, producerPropertyNames()...); err != nil {
 		t.Error(err)
 	}
@@ -94,6 +98,7 @@ func TestProducerProperties(t *testing.T) {
 }
 
 func TestPerfTime(t *testing.T) {
+	t.Parallel()
 	if got := perfTime(time.Date(2026, 1, 2, 3, 4, 5, 67_000_000, time.UTC)); got != "2026-01-02 03:04:05:067" {
 		t.Errorf("got %s", got)
 	}

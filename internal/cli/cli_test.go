@@ -13,10 +13,14 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/samsatest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	longtest.SideBySide()
+	goleak.VerifyTestMain(m)
+}
 
 // startBroker runs a broker until the test ends and returns its address. properties are names and values in turn.
 func startBroker(t *testing.T, properties ...string) string {
@@ -84,6 +88,7 @@ func (s shell) equal(got, want string) {
 }
 
 func TestTopics(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "orders", "-p", "3", "-c", "retention.ms=86400000")
 	s.ok("", "topics", "create", "orders", "--if-not-exists")
@@ -162,6 +167,7 @@ func TestProduceAndConsume(t *testing.T) {
 // TestProduceLargeRecord: a record of 5 MB goes where the topic allows it, and is refused with advice where
 // it does not.
 func TestProduceLargeRecord(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	large := strings.Repeat("0123456789", 500_000)
 	s.ok("", "topics", "create", "small", "large")
@@ -185,6 +191,7 @@ func TestGroupCommitsWhatWasPrinted(t *testing.T) {
 }
 
 func TestBenchPrintsKafkasColumns(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	out := s.ok("", "bench", "produce", "--topic", "t", "--num-records", "500", "--record-size", "10", "--warmup-records", "100", "--command-property", "acks=1", "linger.ms=1")
 	if !regexp.MustCompile(`(?m)^500 records sent, [\d.]+ records/sec .*99\.9th\.\n400 steady state records sent, .*99\.9th\.\n$`).MatchString(out) {
@@ -198,6 +205,7 @@ func TestBenchPrintsKafkasColumns(t *testing.T) {
 }
 
 func TestNoBroker(t *testing.T) {
+	t.Parallel()
 	s := shell{t, "127.0.0.1:1"}
 	for _, args := range [][]string{{"topics", "list"}, {"produce", "t"}, {"consume", "t"}, {"groups", "list"}, {"bench", "consume", "--topic", "t", "--num-records", "1"}} {
 		s.fails(exitFailure, args, "no broker answers at 127.0.0.1:1", "samsa serve", "--bootstrap")
@@ -205,6 +213,7 @@ func TestNoBroker(t *testing.T) {
 }
 
 func TestWrongCommandLines(t *testing.T) {
+	t.Parallel()
 	for line, want := range map[string]string{
 		"tpics":                 `did you mean "topics"?`,
 		"topics lst":            `did you mean "list"?`,
@@ -226,6 +235,7 @@ func TestWrongCommandLines(t *testing.T) {
 
 // TestEveryCommandHelps: each command says what it is for, and completion scripts come for all shells.
 func TestEveryCommandHelps(t *testing.T) {
+	t.Parallel()
 	root := newRootCommand()
 	for _, c := range root.Commands() {
 		for _, sub := range append(c.Commands(), c) {
@@ -268,6 +278,7 @@ func (l *lockedBuffer) String() string {
 // TestServe starts a broker as the command does, with a configuration file, uses it, stops it as Ctrl-C does,
 // and is refused a second broker on the same directory meanwhile.
 func TestServe(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -305,6 +316,7 @@ func TestServe(t *testing.T) {
 
 // TestServeConfiguration: later sources win over earlier ones.
 func TestServeConfiguration(t *testing.T) {
+	t.Parallel()
 	file := t.TempDir() + "/server.properties"
 	writeFile(t, file, "log.retention.ms=1\nnum.partitions=2\nlog.dirs=/from/file\nlisteners=PLAINTEXT://h:1\n")
 	o := serveOptions{configFile: file, set: []string{"num.partitions=3"}}

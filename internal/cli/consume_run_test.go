@@ -19,6 +19,7 @@ func TestIdleCountsFromWhenTheGroupHasItsPartitions(t *testing.T) {
 }
 
 func TestFormat(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("a:1\nb:2\n", "produce", "t", "-k", ":")
 	s.equal(s.ok("", "consume", "t", "--to", "end", "--format", "json"), s.ok("", "consume", "t", "--to", "end", "--json"))
@@ -30,6 +31,7 @@ func TestFormat(t *testing.T) {
 
 // TestConsumeFromAYear: 2026 is an offset. Where there is none, a time may have been meant.
 func TestConsumeFromAYear(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("1\n2\n", "produce", "t")
 	if r := s.run("", "consume", "t", "--from", "2026", "--to", "end"); r.status != exitOK || !strings.Contains(r.stderr, "no partition has an offset 2026 yet") || !strings.Contains(r.stderr, "@") {

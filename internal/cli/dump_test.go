@@ -30,6 +30,7 @@ func runDump(args ...string) (status int, out, errs string) {
 }
 
 func TestDumpCommand(t *testing.T) {
+	t.Parallel()
 	path := dumpFile(t)
 	batch := "Log starting offset: 0\nbaseOffset: 0 lastOffset: 0 count: 1 "
 	for _, c := range []struct {
@@ -59,6 +60,7 @@ func TestDumpCommand(t *testing.T) {
 }
 
 func TestDumpCommandRefuses(t *testing.T) {
+	t.Parallel()
 	path := dumpFile(t)
 	for _, c := range []struct {
 		args   []string

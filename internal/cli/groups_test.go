@@ -11,6 +11,7 @@ import (
 )
 
 func TestGroups(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "t", "-p", "2")
 	s.ok("1\n2\n3\n", "produce", "t", "-p", "0")
@@ -44,6 +45,7 @@ func TestGroups(t *testing.T) {
 
 // TestMisspeltNames: what does not exist is said to be so, with what may have been meant, and nothing is made of it.
 func TestMisspeltNames(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "orders")
 	s.ok("1\n", "produce", "orders")
@@ -67,6 +69,7 @@ func TestMisspeltNames(t *testing.T) {
 
 // TestShareGroups: a share group is listed, described with what it has not done, and deleted as others are.
 func TestShareGroups(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "t")
 	s.ok("1\n2\n3\n", "produce", "t")
@@ -115,6 +118,7 @@ func TestShareGroups(t *testing.T) {
 
 // TestShareGroupsWithMembersAreNotReset: it says so, and what to do.
 func TestShareGroupsWithMembersAreNotReset(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "t")
 	cl, err := kgo.NewClient(kgo.SeedBrokers(s.addr), kgo.ShareGroup("g"), kgo.ConsumeTopics("t"))

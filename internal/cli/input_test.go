@@ -50,6 +50,7 @@ func TestProduceReadsFilesAsPeopleSaveThem(t *testing.T) {
 
 // TestCopyKeepsEverything: what consume --json prints of old records with any bytes, produce --input json writes the same again.
 func TestCopyKeepsEverything(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t, "num.partitions", "2")}
 	lines := `{"partition":1,"timestamp":0,"key":null,"value":""}
 {"partition":1,"timestamp":1577836800123,"key":"","value":null,"headers":[{"key":"h","value":null},{"key":"h","value":""},{"key":"","keyBase64":"/w==","value":null,"valueBase64":"AP8="}]}
@@ -127,6 +128,7 @@ func (e *endless) Read(p []byte) (int, error) {
 
 // TestLineWithoutEndIsRefusedAtTheLimit and not read into memory first.
 func TestLineWithoutEndIsRefusedAtTheLimit(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "t", "--config", "max.message.bytes=100000")
 	for input, most := range map[string]int{"lines": 300_000, "json": 1_000_000} {
@@ -148,6 +150,7 @@ func TestLineWithoutEndIsRefusedAtTheLimit(t *testing.T) {
 }
 
 func TestJSONObjectsAreFoundInPieces(t *testing.T) {
+	t.Parallel()
 	in := jsonInput(strings.NewReader("{\"a\":\n\"}\"}\n{}"), 12)
 	for _, want := range []numberedLine{{1, []byte("{\"a\":\n\"}\"}")}, {3, []byte("{}")}} {
 		if got, err := in(); err != nil || got.number != want.number || !bytes.Equal(got.text, want.text) {
@@ -160,6 +163,7 @@ func TestJSONObjectsAreFoundInPieces(t *testing.T) {
 }
 
 func TestUnescape(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		`:`: ":", `\t`: "\t", `\n`: "\n", `\0`: "\x00", `\001`: "\x01", `\x1f`: "\x1f", `\u2028`: "\u2028", `\\`: `\`, `\`: `\`, `\N`: `\N`, `a\tb\`: "a\tb\\", `\08`: "\x008",
 	} {

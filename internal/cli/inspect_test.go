@@ -110,6 +110,7 @@ func TestRepairBringsStrayBack(t *testing.T) {
 }
 
 func TestRepairCommandRefuses(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	with(t, dir, func(shell) {
 		_, errs := offline(t, exitFailure, "repair", dir, "--yes")

@@ -91,6 +91,7 @@ func TestPartitionsAgainstTheMetadataLog(t *testing.T) {
 
 // A partition in two directories is nobody's business while only one of them is looked at.
 func TestPartitionInTwoDirectories(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	a, b := filepath.Join(root, "a"), filepath.Join(root, "b")
 	withDirs(t, []string{a, b}, func(s shell) {

@@ -7,6 +7,7 @@ import (
 )
 
 func TestParsePosition(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]position{
 		"earliest":                       {kind: positionEarliest},
@@ -33,6 +34,7 @@ func TestParsePosition(t *testing.T) {
 }
 
 func TestParsePositionRejects(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{"", "soon", "1.5", "@", "@1d or so", "@+5m", "9223372036854775808", "@2026"} {
 		_, err := parsePosition(text, time.Now())
 		var usage *usageError
@@ -44,6 +46,7 @@ func TestParsePositionRejects(t *testing.T) {
 
 // TestTimesMeanTheSameInAllCommands: what dump takes for a time, consume and groups reset take for the same.
 func TestTimesMeanTheSameInAllCommands(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{"2026-12-24", "@2026-12-24 10:30", "2026-12-24 10:30:00.000Z", "@1797724800", "@1797724800000", "today", "-100000d"} {
 		p, err := parsePosition(text, time.Now())
 		if err != nil {

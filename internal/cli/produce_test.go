@@ -16,6 +16,7 @@ import (
 )
 
 func TestParseLines(t *testing.T) {
+	t.Parallel()
 	opts := produceOptions{input: "lines", keySeparator: ":", nullText: "NULL", headers: []string{"a=1", "b="}}
 	parse, err := opts.parser()
 	if err != nil {
@@ -43,6 +44,7 @@ func TestParseLines(t *testing.T) {
 }
 
 func TestParseLinesWithoutKey(t *testing.T) {
+	t.Parallel()
 	opts := produceOptions{input: "lines"}
 	parse, err := opts.parser()
 	if err != nil {
@@ -56,6 +58,7 @@ func TestParseLinesWithoutKey(t *testing.T) {
 
 // TestReadAheadKeepsNumbers: pieces come with the line they are on, and so does an error.
 func TestReadAheadKeepsNumbers(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("x", 1<<20)
 	input := startReading(dataLines(strings.NewReader("one\r\n\n"+long+"\nlast\n"+long+"xx"), 1<<20))
 	for i, w := range []string{"one", "", long, "last"} {
@@ -71,6 +74,7 @@ func TestReadAheadKeepsNumbers(t *testing.T) {
 
 // TestJSONRecordRoundTrip sends every kind of key, value and header through the text form.
 func TestJSONRecordRoundTrip(t *testing.T) {
+	t.Parallel()
 	for _, key := range [][]byte{nil, {}, []byte("text <&>"), {0xff, 0}, []byte("é\u2028\n")} {
 		for _, value := range [][]byte{nil, {}, []byte(`{"a":"b"}`), {0xc3}} {
 			in := &kgo.Record{Topic: "t", Partition: 3, Offset: 7, Key: key, Value: value,
@@ -93,6 +97,7 @@ func TestJSONRecordRoundTrip(t *testing.T) {
 }
 
 func TestParseJSONRecordRejects(t *testing.T) {
+	t.Parallel()
 	for _, line := range []string{"", "hello", "[]", `{"valu":"x"}`, `{"partition":"x"}`, `{"partition":-2}`, `{"partition":4294967296}`, `{"key":"a","keyBase64":"YQ=="}`, `{"valueBase64":"*"}`, `{"timestamp":"soon"}`, `{"headers":"a"}`, `{"value":}`} {
 		if r, err := parseJSONRecord([]byte(line)); err == nil {
 			t.Errorf("%q was read as %+v", line, r)
@@ -103,6 +108,7 @@ func TestParseJSONRecordRejects(t *testing.T) {
 // TestProduceStopsWithoutLeader: a leader that cannot be reached does not keep a stopped command from ending, neither when
 // records wait to be sent nor when the client has no room for more.
 func TestProduceStopsWithoutLeader(t *testing.T) {
+	t.Parallel()
 	nobody, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

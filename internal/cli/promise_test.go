@@ -8,6 +8,7 @@ import (
 
 // Every command of the first release still takes every flag that it took.
 func TestReleasedFlagsStay(t *testing.T) {
+	t.Parallel()
 	released, err := os.ReadFile("testdata/flags-2d29fa9.txt")
 	if err != nil {
 		t.Fatal(err)

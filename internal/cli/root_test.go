@@ -29,6 +29,7 @@ func eachCommand(cmd *cobra.Command, f func(*cobra.Command)) {
 
 // TestHelpIsAligned: what flags mean begins in one column, as a person counts, in the help of every command.
 func TestHelpIsAligned(t *testing.T) {
+	t.Parallel()
 	eachCommand(newRootCommand(), func(cmd *cobra.Command) {
 		for _, flags := range strings.SplitAfter(said(append(strings.Fields(cmd.CommandPath())[1:], "--help")...), "lags:\n")[1:] {
 			column := 0
@@ -49,6 +50,7 @@ func TestHelpIsAligned(t *testing.T) {
 
 // TestKafkasWords: what people type who know Kafka's tools does the same here.
 func TestKafkasWords(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	kafka := func(stdin, line string) string {
 		t.Helper()
@@ -129,6 +131,7 @@ func speakHTTP(t *testing.T) string {
 
 // TestMessagesArePlain: no name of Go's or of a library is in what a person reads, and it says what to write instead.
 func TestMessagesArePlain(t *testing.T) {
+	t.Parallel()
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -179,6 +182,7 @@ func TestMessagesArePlain(t *testing.T) {
 
 // TestWhatChangesThingsPrintsJSON: one entry for each name, also for those that failed.
 func TestWhatChangesThingsPrintsJSON(t *testing.T) {
+	t.Parallel()
 	s := shell{t, startBroker(t)}
 	s.ok("", "topics", "create", "a")
 	for _, c := range []struct{ line, want string }{

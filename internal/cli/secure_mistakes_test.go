@@ -23,6 +23,7 @@ import (
 )
 
 func TestSecureSeveralDirectories(t *testing.T) {
+	t.Parallel()
 	a, b := t.TempDir(), t.TempDir()
 	withDirs(t, []string{a, b}, func(shell) {})
 	wants(t, adoptCLI("secure", a, "-u", "u"), exitFailure, "last ran with (2)")
@@ -37,6 +38,7 @@ func TestSecureSeveralDirectories(t *testing.T) {
 }
 
 func TestSecureKeepsOtherAccountsOut(t *testing.T) {
+	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("there are no modes")
 	}
@@ -52,6 +54,7 @@ func TestSecureKeepsOtherAccountsOut(t *testing.T) {
 }
 
 func TestSettingsOfASecuredDirectory(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	wants(t, adoptCLI("secure", dir, "-u", "u"), exitOK)
 	check := func(settings string, status int, texts ...string) {
@@ -81,6 +84,7 @@ func TestSettingsOfASecuredDirectory(t *testing.T) {
 }
 
 func TestWhatClientsLeaveBehind(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	wants(t, adoptCLI("secure", dir, "-u", "admin"), exitOK)
 	var log bytes.Buffer
@@ -122,6 +126,7 @@ func TestWhatClientsLeaveBehind(t *testing.T) {
 }
 
 func TestACLsAreLostWithTheMetadata(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	with(t, dir, func(s shell) { s.ok("a\n", "produce", "t") })
 	noError(t, os.RemoveAll(filepath.Join(dir, layout.MetadataDir)))

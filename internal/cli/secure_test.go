@@ -74,6 +74,7 @@ func (s site) but(key, value string) site {
 }
 
 func TestUsersAndTheirRights(t *testing.T) {
+	t.Parallel()
 	admin := newSite(t)
 	shop := admin
 	shop.file = filepath.Join(t.TempDir(), "shop.properties")
@@ -119,6 +120,7 @@ func TestUsersAndTheirRights(t *testing.T) {
 }
 
 func TestWhyAClientIsNotLetIn(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	stranger, err := os.ReadFile("../keys/testdata/stores/ca.pem")
 	noError(t, err)
@@ -141,6 +143,7 @@ func TestWhyAClientIsNotLetIn(t *testing.T) {
 }
 
 func TestTokenForAClientsSecret(t *testing.T) {
+	t.Parallel()
 	issuer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, secret, _ := r.BasicAuth(); secret != "right" {
 			w.WriteHeader(http.StatusUnauthorized)
@@ -160,6 +163,7 @@ func TestTokenForAClientsSecret(t *testing.T) {
 
 // CON-4
 func TestHTTPHasTheSameKeysAndUsers(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	trust, err := keys.OpenClient(s.settings().get)
 	noError(t, err)
@@ -190,6 +194,7 @@ func TestHTTPHasTheSameKeysAndUsers(t *testing.T) {
 }
 
 func TestSecureADirectoryWithData(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	secure := func(flags string) result {
 		return adoptCLI(append([]string{"secure", dir}, strings.Fields(flags)...)...)

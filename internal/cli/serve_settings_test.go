@@ -57,6 +57,7 @@ func TestStartsAreCalm(t *testing.T) {
 
 // TestKafkasFolderIsFound: the folder that Apache Kafka made of the same file is served, whatever the file was saved in.
 func TestKafkasFolderIsFound(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	file := filepath.Join(root, "server.properties")
 	writeFile(t, file, "log.dirs="+root+"/düsseldorf\n")
@@ -100,6 +101,7 @@ func TestDoubtsOfANewCluster(t *testing.T) {
 
 // TestSettingsSayWhereTheyAre: what is wrong with a value comes with its place, and what has no effect is told.
 func TestSettingsSayWhereTheyAre(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "server.properties")
 	writeFile(t, file, "num.partitions=3\nlog.segment.bytes=1GB\n")
 	o := serveOptions{configFile: file}
@@ -118,6 +120,7 @@ func TestSettingsSayWhereTheyAre(t *testing.T) {
 
 // TestCheck: the settings are printed with their sources, or refused, and nothing is started or made.
 func TestCheck(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	file, dir := filepath.Join(root, "server.properties"), filepath.Join(root, "data")
 	writeFile(t, file, "num.partitions=3\nssl.key.password=secret\nlog.retention.hours=5\n")

@@ -10,6 +10,7 @@ import (
 )
 
 func TestSpokenFlags(t *testing.T) {
+	t.Parallel()
 	var (
 		d      time.Duration
 		millis int64
@@ -38,6 +39,7 @@ func TestSpokenFlags(t *testing.T) {
 
 // TestSettingsTakeUnits: what --config and --set say reaches the broker as Kafka's number.
 func TestSettingsTakeUnits(t *testing.T) {
+	t.Parallel()
 	pairs, err := parseConfigs([]string{"retention.ms=7d", "segment.bytes=1GiB", "cleanup.policy=compact"})
 	if err != nil || len(pairs) != 3 || pairs[0].value != "604800000" || pairs[1].value != "1073741824" || pairs[2].value != "compact" {
 		t.Errorf("%v, %v", pairs, err)

@@ -43,6 +43,7 @@ func TestSignalEndsWhatHoldsNothing(t *testing.T) {
 
 // What holds something is waited for, and may say how it ended; what was cut off cannot begin to hold anything.
 func TestHold(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	failure := errors.New("half done")
 	got := stoppable(ctx, func(ctx context.Context) error {

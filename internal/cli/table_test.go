@@ -6,6 +6,7 @@ import (
 )
 
 func TestTableAlignsNumbersRight(t *testing.T) {
+	t.Parallel()
 	tab := newTable("NAME", "N", "NOTE")
 	tab.row("é", 5, "")
 	tab.row("longer", 1000, "x")
@@ -22,6 +23,7 @@ func TestTableAlignsNumbersRight(t *testing.T) {
 }
 
 func TestByteSize(t *testing.T) {
+	t.Parallel()
 	for n, want := range map[int64]string{0: "0 B", 1023: "1023 B", 1024: "1.0 KiB", 1536: "1.5 KiB", 12 << 20: "12 MiB", 5 << 40: "5.0 TiB", 1 << 62: "4.0 EiB"} {
 		if got := byteSize(n); got != want {
 			t.Errorf("byteSize(%d) = %q; want %q", n, got, want)

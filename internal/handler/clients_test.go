@@ -16,6 +16,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/handler"
+	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/samsatest"
 )
 
@@ -250,4 +251,9 @@ func must[T kmsg.Response](t *testing.T, addr string, req kmsg.Request) T {
 		t.Fatalf("%s v%d: %v", kmsg.NameForKey(req.Key()), req.GetVersion(), err)
 	}
 	return resp.(T)
+}
+
+func TestMain(m *testing.M) {
+	longtest.SideBySide()
+	m.Run()
 }

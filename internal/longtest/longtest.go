@@ -3,6 +3,7 @@ package longtest
 import (
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"sync"
@@ -24,6 +25,13 @@ func Pick[T any](short, long T) T {
 	}
 	return short
 }
+
+// Takes reports whether the case of that name is run: in the short form one of n is, always the same.
+func Takes(name string, n uint32) bool { return On() || crc32.ChecksumIEEE([]byte(name))%n == 0 }
+
+// SideBySide lets more tests run at a time than a small machine has processors, unless -parallel says otherwise. It is for
+// the TestMain of tests that wait for clients or disks more than they compute.
+func SideBySide() { _ = flag.Set("test.parallel", "6") } // every test binary has the flag
 
 // given are the flags of the command line, before Check sets any.
 var given = sync.OnceValue(func() map[string]bool {

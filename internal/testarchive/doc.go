@@ -16,7 +16,7 @@
 //
 // # Concurrency
 //
-// None.
+// Parallel tests share what was unpacked, and get copies of it.
 //
 // # Format
 //

@@ -2,47 +2,76 @@ package testarchive
 
 import (
 	"archive/tar"
+	"bytes"
 	"errors"
 	"io"
 	"iter"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 )
 
+// unpacked keeps the members of archives by path: unpacking one takes longer than most tests.
+var unpacked sync.Map
+
+// member is a file or directory. Its content lacks the zeros at its end, which preallocated indexes have many of.
+type member struct {
+	*tar.Header
+	content []byte
+}
+
 // Files are the headers and contents of a tar.zst or tar.gz; directories have no content.
 func Files(t testing.TB, archive string) iter.Seq2[*tar.Header, []byte] {
 	return func(yield func(*tar.Header, []byte) bool) {
 		t.Helper()
-		f, err := os.Open(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer f.Close()
-		z, err := decompress(f)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer z.Close()
-		for tr := tar.NewReader(z); ; {
-			h, err := tr.Next()
-			if errors.Is(err, io.EOF) {
-				return
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			b := make([]byte, h.Size)
-			if _, err := io.ReadFull(tr, b); err != nil {
-				t.Fatal(err)
-			}
-			if !yield(h, b) {
+		for _, m := range members(t, archive) {
+			b := make([]byte, m.Size)
+			copy(b, m.content)
+			if !yield(m.Header, b) {
 				return
 			}
 		}
+	}
+}
+
+func members(t testing.TB, archive string) []member {
+	t.Helper()
+	once, _ := unpacked.LoadOrStore(archive, sync.OnceValues(func() ([]member, error) { return read(archive) }))
+	all, err := once.(func() ([]member, error))()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func read(archive string) (all []member, err error) {
+	f, err := os.Open(archive)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	z, err := decompress(f)
+	if err != nil {
+		return nil, err
+	}
+	defer z.Close()
+	var b bytes.Buffer
+	for tr := tar.NewReader(z); ; b.Reset() {
+		h, err := tr.Next()
+		if errors.Is(err, io.EOF) {
+			return all, nil
+		}
+		if err == nil {
+			_, err = b.ReadFrom(tr)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, member{h, bytes.Clone(bytes.TrimRight(b.Bytes(), "\x00"))})
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 // only the named ones, if any are.
 func Unpack(t testing.TB, fsys vfs.FS, archive, dir string, only ...string) {
 	t.Helper()
-	for h, b := range Files(t, archive) {
+	for _, h := range members(t, archive) {
 		name := filepath.ToSlash(filepath.Clean(h.Name))
 		top, _, inside := strings.Cut(name, "/")
 		path := filepath.Join(dir, name)
@@ -28,7 +28,7 @@ func Unpack(t testing.TB, fsys vfs.FS, archive, dir string, only ...string) {
 				t.Fatal(err)
 			}
 		case h.Typeflag == tar.TypeReg:
-			write(t, fsys, path, b)
+			write(t, fsys, path, h.content, h.Size)
 			if err := fsys.Chtimes(path, h.ModTime); err != nil {
 				t.Fatal(err)
 			}
@@ -41,12 +41,12 @@ func Unpack(t testing.TB, fsys vfs.FS, archive, dir string, only ...string) {
 // Put writes a file and the directories above it, durably.
 func Put(t testing.TB, fsys vfs.FS, path string, b []byte) {
 	t.Helper()
-	write(t, fsys, path, b)
+	write(t, fsys, path, bytes.TrimRight(b, "\x00"), int64(len(b)))
 	syncAbove(t, fsys, path)
 }
 
-// write leaves zeros at the end of a file, which preallocated indexes have many of, to the file system.
-func write(t testing.TB, fsys vfs.FS, path string, b []byte) {
+// write leaves the zeros between b and the size of the file to the file system.
+func write(t testing.TB, fsys vfs.FS, path string, b []byte, size int64) {
 	t.Helper()
 	if err := fsys.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
@@ -55,8 +55,8 @@ func write(t testing.TB, fsys vfs.FS, path string, b []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = f.WriteAt(bytes.TrimRight(b, "\x00"), 0)
-	if err := errors.Join(err, f.Truncate(int64(len(b))), f.Sync(), f.Close()); err != nil {
+	_, err = f.WriteAt(b, 0)
+	if err := errors.Join(err, f.Truncate(size), f.Sync(), f.Close()); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -98,6 +98,7 @@ func onDisk(t *testing.T, change func(*Options)) *rig {
 // sharing mode with which vfs opens them, and on the file system (KAFKA-1194, KAFKA-6203, KAFKA-9458). Elsewhere the
 // test shows that the order of the steps and the names are right.
 func TestR24DeleteCompactRetainOnRealFiles(t *testing.T) {
+	t.Parallel()
 	r := onDisk(t, func(o *Options) { o.Cleaner = cleaner.DefaultSettings })
 	m := r.open()
 	dir := r.dirs[0]

@@ -15,13 +15,17 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/vfs"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	longtest.SideBySide()
+	goleak.VerifyTestMain(m)
+}
 
 var (
 	errTest = errors.New("test error")

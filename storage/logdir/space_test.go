@@ -78,6 +78,7 @@ func readable(t *testing.T, l *storage.Log) int {
 // T-13: on a full disk producers are refused with a storage error that passes, consumers go on, deleting makes room at
 // once, and writing resumes. The directory stays online all the time, and two lines tell of it.
 func TestT13FullDiskWhileServing(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		d := newFillable(vfs.NewMem())
 		r := format(t, d, 1)

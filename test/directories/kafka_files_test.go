@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path"
@@ -99,24 +98,6 @@ func putFile(t testing.TB, fsys vfs.FS, name string, mode os.FileMode, data []by
 	}
 }
 
-func getFile(t testing.TB, fsys vfs.FS, name string) []byte {
-	t.Helper()
-	f, err := fsys.OpenFile(name, os.O_RDONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	size, err := f.Size()
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := make([]byte, size)
-	if _, err := f.ReadAt(b, 0); err != nil && !errors.Is(err, io.EOF) {
-		t.Fatal(err)
-	}
-	return b
-}
-
 // startOnSet runs a broker over a set without anything that time would do to it: retention, compaction, and the end of
 // transactions and offsets whose time is over.
 func startOnSet(t testing.TB, fsys vfs.FS) (*samsa.Broker, error) {
@@ -170,7 +151,7 @@ func (e expectation) line() string {
 		if s == nil {
 			return "null"
 		}
-		return fmt.Sprintf("%q", *s)
+		return `"` + *s + `"`
 	}
 	if e.Topic == "appendtime" {
 		e.TimestampMs = 0

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/epoch"
 	"github.com/samsalog/samsa/storage/logdir"
@@ -114,7 +115,7 @@ func filesOf(t testing.TB, fsys vfs.FS, dir string) map[string][]byte {
 	for _, e := range entries {
 		name := dir + "/" + e.Name()
 		if !e.IsDir() {
-			files[name] = getFile(t, fsys, name)
+			files[name] = testarchive.Get(t, fsys, name)
 			continue
 		}
 		for n, b := range filesOf(t, fsys, name) {

@@ -17,6 +17,7 @@ import (
 	"github.com/samsalog/samsa"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
+	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/checkpoint"
 	"github.com/samsalog/samsa/storage/logdir"
@@ -88,7 +89,7 @@ func TestRefusedDirectories(t *testing.T) {
 			putFile(s.t, s.mem, "/data/meta.properties", 0o644, []byte("version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n"))
 		}, samsa.ErrLargerCluster, "the voter set gives node 1 the directory id XNyV_7RJSya009KwNougXQ", nil},
 		"a copy beside": {clean, func(s *spoiler) {
-			putFile(s.t, s.mem, "/more/meta.properties", 0o644, getFile(s.t, s.mem, "/data/meta.properties"))
+			putFile(s.t, s.mem, "/more/meta.properties", 0o644, testarchive.Get(s.t, s.mem, "/data/meta.properties"))
 		}, logdir.ErrInconsistent, "one is a copy of the other", []string{"/data", "/more"}},
 		"the metadata in the second": {clean, func(s *spoiler) {
 			putFile(s.t, s.mem, "/more/meta.properties", 0o644, []byte("version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n"))
@@ -189,7 +190,7 @@ func TestOddDirectoriesAreServed(t *testing.T) {
 	}{
 		"torn end of the metadata log": {func(s *spoiler) {
 			s.records(&stored.NoOpRecord{})
-			b := getFile(s.t, s.mem, metadataLog)
+			b := testarchive.Get(s.t, s.mem, metadataLog)
 			putFile(s.t, s.mem, metadataLog, 0o644, b[:len(b)-5])
 		}, nil},
 		"zeros behind the metadata log": {func(s *spoiler) { s.add(metadataLog, make([]byte, 4096)) }, nil},
@@ -218,7 +219,7 @@ func TestOddDirectoriesAreServed(t *testing.T) {
 			}
 		}, func(t *testing.T, mem *vfs.Mem, _ *kadm.Client) {
 			for _, name := range []string{"/data/letter.txt", "/data/lost+found/x", "/data/notapartition/x", "/data/2024-backup-of-x/y", "/data/rolled-0/notes.txt"} {
-				if got := getFile(t, mem, name); string(got) != "dear" {
+				if got := testarchive.Get(t, mem, name); string(got) != "dear" {
 					t.Errorf("%s: %q", name, got)
 				}
 			}
@@ -230,13 +231,13 @@ func TestOddDirectoriesAreServed(t *testing.T) {
 			s.remove("/data/nameless-3/partition.metadata")
 			s.copyTree("/data/rolled-0", "/data/rolled-9")
 		}, func(t *testing.T, mem *vfs.Mem, _ *kadm.Client) {
-			want := getFile(t, mem, "/data/rolled-0/00000000000000000257.log")
+			want := testarchive.Get(t, mem, "/data/rolled-0/00000000000000000257.log")
 			var strays []string
 			entries, _ := mem.ReadDir("/data")
 			for _, e := range entries {
 				if name, ok := strings.CutSuffix(e.Name(), "-stray"); ok {
 					strays = append(strays, name[:strings.LastIndexByte(name, '.')])
-					if got := getFile(t, mem, "/data/"+e.Name()+"/00000000000000000257.log"); !bytes.Equal(got, want) {
+					if got := testarchive.Get(t, mem, "/data/"+e.Name()+"/00000000000000000257.log"); !bytes.Equal(got, want) {
 						t.Errorf("%s was changed", e.Name())
 					}
 				}

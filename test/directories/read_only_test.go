@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/test/internal/rig"
 	"github.com/samsalog/samsa/vfs"
 	"github.com/samsalog/samsa/vfs/overlay"
@@ -270,7 +271,7 @@ func TestReadOnlyServesOrphans(t *testing.T) {
 		if !ok {
 			continue
 		}
-		lines := bufio.NewScanner(bytes.NewReader(getFile(t, mem, "/data/"+e.Name())))
+		lines := bufio.NewScanner(bytes.NewReader(testarchive.Get(t, mem, "/data/"+e.Name())))
 		for lines.Scan() {
 			var l line
 			if err := json.Unmarshal(lines.Bytes(), &l); err != nil {
@@ -352,7 +353,7 @@ func TestReadOnlyServesDamage(t *testing.T) {
 	t.Parallel()
 	mem := kafkaSet(t, "kafka-4.4.0/clean")
 	const log, rolled = "/data/__cluster_metadata-0/00000000000000000000.log", "/data/rolled-0/00000000000000000514.log"
-	b := getFile(t, mem, log)
+	b := testarchive.Get(t, mem, log)
 	b[300] ^= 1
 	putFile(t, mem, log, 0o644, b)
 	snapshots, err := mem.ReadDir("/data/__cluster_metadata-0")
@@ -366,7 +367,7 @@ func TestReadOnlyServesDamage(t *testing.T) {
 			}
 		}
 	}
-	tail := getFile(t, mem, rolled)
+	tail := testarchive.Get(t, mem, rolled)
 	putFile(t, mem, rolled, 0o644, tail[:len(tail)-100])
 	if err := mem.Remove("/data/.kafka_cleanshutdown"); err != nil {
 		t.Fatal(err)

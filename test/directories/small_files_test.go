@@ -150,6 +150,9 @@ func TestSmallFilesAreMadeAnew(t *testing.T) {
 				continue
 			}
 			for how, data := range spoilings(files[name]) {
+				if !longtest.Takes(ended+name+how, 3) {
+					continue
+				}
 				t.Run(ended+name+"/"+how, func(t *testing.T) {
 					mem := set.Crash()
 					(&spoiler{t, mem}).remove(name)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/stored"
+	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/vfs"
 )
@@ -39,7 +40,7 @@ func (s *spoiler) batch(control bool, pairs ...[]byte) {
 
 func (s *spoiler) add(name string, more []byte) {
 	s.t.Helper()
-	putFile(s.t, s.mem, name, 0o644, append(getFile(s.t, s.mem, name), more...))
+	putFile(s.t, s.mem, name, 0o644, append(testarchive.Get(s.t, s.mem, name), more...))
 }
 
 func (s *spoiler) records(list ...stored.Message) {
@@ -68,7 +69,7 @@ func (s *spoiler) control(kind record.ControlType, m stored.Message) {
 // flip changes one byte of a file.
 func (s *spoiler) flip(name string, at int) {
 	s.t.Helper()
-	b := getFile(s.t, s.mem, name)
+	b := testarchive.Get(s.t, s.mem, name)
 	b[at] ^= 0x40
 	putFile(s.t, s.mem, name, 0o644, b)
 }

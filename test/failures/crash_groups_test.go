@@ -92,7 +92,7 @@ func (c *copying) member(ctx context.Context, t *testing.T, member int) {
 	for ctx.Err() == nil {
 		opts := append([]kgo.Opt{kgo.SeedBrokers(c.addr), kgo.TransactionalID(fmt.Sprintf("%s-%d", c.name, member)), kgo.TransactionTimeout(3 * time.Second), kgo.ConsumerGroup(c.name), kgo.ConsumeTopics(c.name),
 			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.RequireStableFetchOffsets(),
-			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(20 * time.Millisecond)}, c.opts...)
+			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(20 * time.Millisecond), kgo.AlwaysRetryEOF()}, c.opts...)
 		session, err := kgo.NewGroupTransactSession(opts...)
 		if err != nil {
 			t.Error(err)
@@ -162,7 +162,7 @@ func (c *copying) finish(t *testing.T) {
 // clientAt is a client of the broker at addr that is closed when the test ends.
 func clientAt(t *testing.T, addr string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(addr)}, opts...)...)
+	cl, err := rig.NewClient(append([]kgo.Opt{kgo.SeedBrokers(addr)}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

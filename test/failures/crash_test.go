@@ -128,8 +128,7 @@ func (j *judge) closeWriters() {
 
 func (j *judge) client(opts ...kgo.Opt) *kgo.Client {
 	j.t.Helper()
-	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(j.addr), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.MetadataMinAge(20 * time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })}, opts...)...)
+	cl, err := rig.NewClient(append([]kgo.Opt{kgo.SeedBrokers(j.addr), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })}, opts...)...)
 	if err != nil {
 		j.t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func TestX08RepeatsAcrossRestarts(t *testing.T) {
 	dir := t.TempDir()
 	broker := rig.StartProcess(t, dir)
 	connect := func() *kgo.Client {
-		cl, err := kgo.NewClient(kgo.SeedBrokers(broker.Addr))
+		cl, err := rig.NewClient(kgo.SeedBrokers(broker.Addr))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,12 +19,14 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/internal/longtest"
 )
 
 // serveDir is the variable that makes this test binary a broker on that directory.
 const serveDir = "SAMSA_HUNT_SERVE"
 
 func TestMain(m *testing.M) {
+	longtest.SideBySide()
 	if dir := os.Getenv(serveDir); dir != "" {
 		if err := serve(dir); err != nil {
 			fmt.Fprintln(os.Stderr, err)

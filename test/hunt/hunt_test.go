@@ -33,6 +33,7 @@ const (
 
 // TestNobodyCanHurtIt asks the broker what no client should. SAMSA_HUNT=1h, or make hunt, goes on for an hour.
 func TestNobodyCanHurtIt(t *testing.T) {
+	t.Parallel()
 	listed := everything(t)
 	if os.Getenv(huntFor) == "" {
 		h := hunter{start: inProcess, wait: 300 * time.Millisecond}
@@ -88,6 +89,7 @@ func (h *hunter) report(t *testing.T, f *fault, questions []question) {
 
 // TestFound asks again what once hurt.
 func TestFound(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob(filepath.Join("testdata", "found", "*.jsonl"))
 	if err != nil || len(files) == 0 {
 		t.Fatal("nothing was ever found?", err)

@@ -39,6 +39,7 @@ func (d drawer) setting() []question {
 
 // A topic is made with each setting at each of its ends; those that are accepted take records.
 func TestEveryTopicSettingAtItsEnds(t *testing.T) {
+	t.Parallel()
 	var topics, batches []any
 	for key := range config.TopicKeys().All() {
 		for _, value := range []string{"-1", "0", "1", "4", "2147483647", "9223372036854775807"} {

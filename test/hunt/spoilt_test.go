@@ -16,6 +16,7 @@ import (
 // The directory is what revision 2d29fa9 made of an instance id, a group id, a rack, a transactional id and a setting that are too
 // long, between commits of the groups g1 and g2. It is served as it is, and repair makes it one for Apache Kafka again.
 func TestADirectorySpoiltByLongStrings(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	testarchive.Unpack(t, vfs.NewOS(), "testdata/long-strings-2d29fa9.tar.gz", dir)
 	wantServed(t, dir, "UNKNOWN_SERVER_ERROR") // no client could read that answer

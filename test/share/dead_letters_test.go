@@ -116,7 +116,7 @@ type deadLetters struct {
 
 func newDeadLetters(t *testing.T, addr string) *deadLetters {
 	t.Helper()
-	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(50*time.Millisecond))
+	cl, err := rig.NewClient(kgo.SeedBrokers(addr), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func (d *deadLetters) produce(c deadLetterCase) {
 	if c.codec != (kgo.CompressionCodec{}) {
 		opts = append(opts, kgo.ProducerBatchCompression(c.codec))
 	}
-	cl, err := kgo.NewClient(opts...)
+	cl, err := rig.NewClient(opts...)
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -254,7 +254,7 @@ func (d *deadLetters) read(queue string, began time.Time) {
 		}
 	})
 	d.printf("  %d partitions\n", len(ends[queue]))
-	cl, err := kgo.NewClient(kgo.SeedBrokers(d.addr), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{queue: parts}))
+	cl, err := rig.NewClient(kgo.SeedBrokers(d.addr), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{queue: parts}))
 	if err != nil {
 		d.t.Fatal(err)
 	}

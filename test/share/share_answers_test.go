@@ -128,7 +128,7 @@ func shareAnswerOf(t *testing.T, text []byte) string {
 func TestShareAnswers(t *testing.T) {
 	t.Parallel()
 	b := rig.StartBroker(t, map[string]string{"share.coordinator.state.topic.replication.factor": "1", "share.coordinator.state.topic.min.isr": "1", "share.coordinator.state.topic.num.partitions": "1"})
-	cl, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("ans-sh"))
+	cl, err := rig.NewClient(kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("ans-sh"))
 	if err != nil {
 		t.Fatal(err)
 	}

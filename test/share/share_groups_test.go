@@ -58,7 +58,7 @@ func tryGroupConfigs(t *testing.T, cl *kgo.Client, group string, configs ...stri
 // shareConsumer joins a share group.
 func shareConsumer(t *testing.T, addr, group, topic string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(addr), kgo.ShareGroup(group), kgo.ConsumeTopics(topic), kgo.MetadataMinAge(50*time.Millisecond),
+	cl, err := rig.NewClient(append(opts, kgo.SeedBrokers(addr), kgo.ShareGroup(group), kgo.ConsumeTopics(topic),
 		kgo.FetchMaxWait(200*time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }))...)
 	if err != nil {
 		t.Fatal(err)
@@ -336,7 +336,7 @@ func TestG09KilledBrokerAndShareConsumers(t *testing.T) {
 	dir := t.TempDir()
 	process := startShareProcess(t, dir)
 	addr := process.Addr
-	admin, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic("shared"), kgo.MetadataMinAge(50*time.Millisecond),
+	admin, err := rig.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic("shared"),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }), kgo.ProducerBatchMaxBytes(2<<10))
 	if err != nil {
 		t.Fatal(err)

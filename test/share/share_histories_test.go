@@ -110,7 +110,7 @@ func newShareHistory(t *testing.T, addr string, seed uint64, pause time.Duration
 	t.Helper()
 	h := &shareHistory{t: t, random: rand.New(rand.NewPCG(seed, 1)), admin: rig.DialRaw(t, addr), group: fmt.Sprint("history-", seed), pause: pause}
 	var err error
-	if h.cl, err = kgo.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic(h.group)); err != nil {
+	if h.cl, err = rig.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic(h.group)); err != nil {
 		t.Fatal(err)
 	}
 	defer h.cl.Close()

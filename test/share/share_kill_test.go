@@ -188,7 +188,7 @@ func TestKilledBrokerKeepsShareState(t *testing.T) {
 		"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1", "share.coordinator.state.topic.num.partitions=2",
 	)
 	addr := process.Addr
-	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic("shared"), kgo.ProducerBatchMaxBytes(2<<10), kgo.MetadataMinAge(50*time.Millisecond),
+	cl, err := rig.NewClient(kgo.SeedBrokers(addr), kgo.DefaultProduceTopic("shared"), kgo.ProducerBatchMaxBytes(2<<10),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }), kgo.RetryTimeout(time.Second))
 	if err != nil {
 		t.Fatal(err)

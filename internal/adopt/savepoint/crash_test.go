@@ -33,6 +33,7 @@ func lefts(m *vfs.Mem, seed uint64) []*vfs.Mem { return []*vfs.Mem{m.Crash(), m.
 
 // Create cut at every operation: the directories are as before, and either there is no savepoint, and another Create makes one, or it is whole.
 func TestCreateCutAnywhere(t *testing.T) {
+	t.Parallel()
 	origin := vfs.NewMem()
 	unpack(t, origin, "kafka-4.4.0-clean", "/data")
 	must(t, origin.MkdirAll("/save", 0o755))
@@ -86,6 +87,7 @@ func used(t *testing.T, seed uint64) (mem *vfs.Mem, want map[string]string) {
 
 // Rollback cut at every operation: another one completes it. At some places a broker is started in between, and it starts.
 func TestRollbackCutAnywhere(t *testing.T) {
+	t.Parallel()
 	for seed := range longtest.Pick(uint64(1), uint64(3)) {
 		origin, want := used(t, seed)
 		before := tree(t, origin, "/data")

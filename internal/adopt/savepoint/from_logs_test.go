@@ -17,6 +17,7 @@ import (
 // The way back from metadata that was made for two directories of ZooKeeper's time, cut at every operation: either the
 // metadata directory says that it is a KRaft node's, and then a broker opens both; or both are ZooKeeper's again.
 func TestRollbackOfFromLogsCutAnywhere(t *testing.T) {
+	t.Parallel()
 	dirs := []string{"/data", "/more"}
 	origin := vfs.NewMem()
 	unpack(t, origin, "kafka-3.9.1-zookeeper", "/data")

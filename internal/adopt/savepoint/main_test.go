@@ -13,11 +13,15 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/samsalog/samsa/internal/layout"
+	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/internal/testarchive"
 	"github.com/samsalog/samsa/vfs"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	longtest.SideBySide()
+	goleak.VerifyTestMain(m)
+}
 
 // unpack puts a directory that Apache Kafka left at dir; see the package above for what is in them.
 func unpack(t testing.TB, fsys vfs.FS, name, dir string) {

@@ -78,6 +78,7 @@ func disturb(t testing.TB, fsys vfs.FS, path string, r *rand.Rand) {
 }
 
 func TestRollbackOfEveryFixture(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"kafka-4.4.0-killed", "kafka-4.4.0-clean", "kafka-3.9.1-clean", "kafka-3.9.1-zookeeper"} {
 		t.Run(name, func(t *testing.T) {
 			mem := vfs.NewMem()
@@ -105,6 +106,7 @@ func TestRollbackOfEveryFixture(t *testing.T) {
 
 // The same on the host's file system, with holes: what comes back takes no more blocks than it did.
 func TestRollbackOnTheHost(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "save")
 	fsys := vfs.NewOS()

@@ -148,6 +148,7 @@ func (w *workload) produce(ctx context.Context) error {
 
 // Whatever a broker does, orderly or not, the rollback gives back every byte.
 func TestRollbackAfterRandomWork(t *testing.T) {
+	t.Parallel()
 	for seed := range longtest.Pick(uint64(2), uint64(40)) {
 		mem := vfs.NewMem()
 		unpack(t, mem, []string{"kafka-4.4.0-clean", "kafka-4.4.0-killed", "kafka-3.9.1-clean"}[seed%3], "/data")

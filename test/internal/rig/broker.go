@@ -2,7 +2,6 @@ package rig
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -11,21 +10,17 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/internal/longtest"
 	"github.com/samsalog/samsa/samsatest"
 )
 
-// sideBySide is how many tests run at a time unless -parallel says otherwise: they wait for clients more than they compute.
-const sideBySide = "6"
-
 // Main runs the tests of a package, or the broker of a Process.
 func Main(m *testing.M) {
-	err := flag.Set("test.parallel", sideBySide)
-	if dir := os.Getenv(processDir); dir != "" {
-		err = serve(dir)
-	} else if err == nil {
+	dir := os.Getenv(processDir)
+	if dir == "" {
+		longtest.SideBySide()
 		goleak.VerifyTestMain(m)
-	}
-	if err != nil {
+	} else if err := serve(dir); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

@@ -73,9 +73,15 @@ func Page(addr, path string) (int, string) {
 	return r.StatusCode, string(body)
 }
 
+// NewClient is kgo.NewClient for brokers that come and go. Left alone, the client waits five seconds before it asks for metadata
+// again, and takes a connection that ends before its first answer for one that wants TLS.
+func NewClient(opts ...kgo.Opt) (*kgo.Client, error) {
+	return kgo.NewClient(append([]kgo.Opt{kgo.MetadataMinAge(20 * time.Millisecond), kgo.AlwaysRetryEOF()}, opts...)...)
+}
+
 func ShareClient(t *testing.T, addr string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(addr))...)
+	cl, err := NewClient(append(opts, kgo.SeedBrokers(addr))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +103,7 @@ func Transact(t *testing.T, cl *kgo.Client) {
 // ClientOf connects to a broker until the test ends.
 func ClientOf(t *testing.T, b Broker, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Addr()), kgo.RecordPartitioner(kgo.ManualPartitioner())}, opts...)...)
+	cl, err := NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Addr()), kgo.RecordPartitioner(kgo.ManualPartitioner())}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
