@@ -27,7 +27,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	if slices.Equal(args, []string{"--version"}) {
 		args = []string{"version"} // a template for cobra's flag would keep the linker from dropping unused methods
 	}
-	root := newRootCommand()
+	root := newRootCommand(args...)
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
 		completeAll(root) // it would cost every other start a millisecond
 	}
@@ -66,8 +66,8 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	return exitFailure
 }
 
-// newRootCommand builds the whole tree of commands.
-func newRootCommand() *cobra.Command {
+// newRootCommand makes the tree of commands. Where args start a broker it makes no other: they would cost the start a millisecond.
+func newRootCommand(args ...string) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "samsa",
 		Short: "Apache Kafka's log, metamorphosed into Go",
@@ -91,6 +91,7 @@ properties: --command-config FILE, or SAMSA_COMMAND_CONFIG.`,
 		SuggestionsMinimumDistance: 2,
 	}
 	root.SetFlagErrorFunc(flagError)
+	root.SetGlobalNormalizationFunc(kafkasName)
 	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
 	root.Version = strings.TrimSpace(strings.TrimPrefix(readBuildVersion().String(), "samsa"))
 	root.AddGroup(
@@ -104,12 +105,15 @@ properties: --command-config FILE, or SAMSA_COMMAND_CONFIG.`,
 			root.AddCommand(c)
 		}
 	}
-	grouped("broker", newServeCommand(), newSecureCommand())
+	grouped("broker", newServeCommand())
+	if len(args) > 0 && args[0] == "serve" {
+		return root
+	}
+	grouped("broker", newSecureCommand())
 	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand())
 	grouped("offline", newDumpCommand(), newVerifyCommand(), newExplainCommand(), newRepairCommand(), newScrubCommand(), newAdoptCommand())
 	root.AddCommand(newVersionCommand())
 	helpSaysWhatIsUnknown(root)
-	root.SetGlobalNormalizationFunc(kafkasName)
 	return root
 }
 

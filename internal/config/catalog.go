@@ -87,9 +87,14 @@ func GroupKeys() *Set { return catalog().group }
 func ClientMetricsKeys() *Set { return catalog().clientMetrics }
 
 func newSet(tables ...[]row) *Set {
-	s := &Set{byName: map[string]*Definition{}}
+	n := 0
 	for _, t := range tables {
-		for _, r := range t {
+		n += len(t)
+	}
+	s := &Set{byName: make(map[string]*Definition, n), sorted: make([]*Definition, 0, n)}
+	for _, t := range tables {
+		for i := range t {
+			r := &t[i]
 			d := &Definition{
 				Name: r.name, Type: r.typ, Mode: r.mode, ReadOnly: r.mode == ReadOnly,
 				Sensitive: r.typ == Password, Doc: r.doc, check: r.check,
