@@ -201,7 +201,7 @@ func (r *Recovery) checksum(h *record.Header, pos int64) (uint32, error) {
 	}
 	sum, end := uint32(0), pos+int64(h.SizeInBytes)
 	for at := pos + start; at < end; {
-		piece, err := r.window(at, int(min(end-at, recoverBytes)))
+		piece, err := r.window(at, 1) // what is in the buffer need not move
 		if err != nil {
 			return 0, err
 		}
