@@ -207,7 +207,7 @@ start_kafka() {
     kill -0 "$kafka_pid" 2>/dev/null || break
     sleep 0.1
   done
-  echo "Apache Kafka did not start:" >&2; grep -E 'ERROR|FATAL|Exception' "$home/kafka.log" | head -n 5 >&2
+  echo "Apache Kafka did not start:" >&2; grep -E 'ERROR|FATAL|Exception' "$home/kafka.log" | head -n 5 | tee -a "$log" >&2
   return 1
 }
 
