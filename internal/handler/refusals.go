@@ -30,7 +30,7 @@ func ordinary(code int16) bool {
 	return known == nil || known.Retriable || slices.Contains([]*kerr.Error{
 		kerr.MemberIDRequired, kerr.UnknownMemberID, kerr.IllegalGeneration, kerr.RebalanceInProgress, kerr.FencedMemberEpoch,
 		kerr.StaleMemberEpoch, kerr.UnreleasedInstanceID, kerr.GroupIDNotFound, kerr.TopicAlreadyExists, kerr.ElectionNotNeeded,
-		kerr.NoReassignmentInProgress, kerr.DuplicateSequenceNumber,
+		kerr.NoReassignmentInProgress, kerr.DuplicateSequenceNumber, kerr.ConcurrentTransactions,
 	}, known)
 }
 
