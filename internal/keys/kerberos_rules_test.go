@@ -15,7 +15,7 @@ func TestKerberosRules(t *testing.T) {
 		{"RULE:[1:$1@$0](.*@AWAY)s/@.*//L,DEFAULT", "Ann@HOME", "Ann"},
 		{"RULE:[1:$1@$0](.*@AWAY)s/@.*//", "ann@AWAY2", ""},
 		{"RULE:[1:$1],RULE:[2:$2-$1]/U", "app/host@X", "HOST-APP"},
-		{"RULE:[1:$1](a.*)s/.*/root/", "ann@X", "root"},
+		{"RULE:[1:$1](a.*)s/.*/admin/", "ann@X", "admin"},
 		{"RULE:[1:$1]s/(n)/<$1>/g", "ann@X", "a<n><n>"},
 		{"RULE:[1:$1@$0],DEFAULT", "ann@HOME", ""},
 	} {
