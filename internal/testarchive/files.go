@@ -8,6 +8,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -24,11 +25,14 @@ type member struct {
 	content []byte
 }
 
-// Files are the headers and contents of a tar.zst or tar.gz; directories have no content.
-func Files(t testing.TB, archive string) iter.Seq2[*tar.Header, []byte] {
+// Files are the headers and contents of the files in a tar.zst or tar.gz whose names have a prefix.
+func Files(t testing.TB, archive, prefix string) iter.Seq2[*tar.Header, []byte] {
 	return func(yield func(*tar.Header, []byte) bool) {
 		t.Helper()
 		for _, m := range members(t, archive) {
+			if m.Typeflag != tar.TypeReg || !strings.HasPrefix(m.Name, prefix) {
+				continue
+			}
 			b := make([]byte, m.Size)
 			copy(b, m.content)
 			if !yield(m.Header, b) {

@@ -1,7 +1,6 @@
 package directories
 
 import (
-	"archive/tar"
 	"bufio"
 	"bytes"
 	"crypto/sha256"
@@ -14,7 +13,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -31,33 +29,14 @@ import (
 // clients. expected/ lists the records that were written into them, values by their SHA-256, and how each transaction ended.
 // testdata/samsa.tar.zst is what each release of Samsa made of the same clients, with the ballast file zeroed.
 
-type archived struct {
-	name string
-	mode os.FileMode
-	data []byte
-}
-
-// unpacked keeps the archives by who wrote them: unpacking one takes longer than most tests.
-var unpacked sync.Map
-
-// kafkaFiles hands the files under prefix in the archive to each, which must not change them.
+// kafkaFiles hands the files under prefix in the archive to each.
 func kafkaFiles(t testing.TB, prefix string, each func(name string, mode os.FileMode, data []byte)) {
 	t.Helper()
 	writer, _, _ := strings.Cut(prefix, "-")
-	files, _ := unpacked.LoadOrStore(writer, sync.OnceValue(func() (all []archived) {
-		for h, data := range testarchive.Files(t, "testdata/"+writer+".tar.zst") {
-			if h.Typeflag == tar.TypeReg {
-				all = append(all, archived{h.Name, h.FileInfo().Mode().Perm(), data})
-			}
-		}
-		return all
-	}))
 	found := false
-	for _, f := range files.(func() []archived)() {
-		if name, ok := strings.CutPrefix(f.name, prefix+"/"); ok {
-			each(name, f.mode, f.data)
-			found = true
-		}
+	for h, data := range testarchive.Files(t, "testdata/"+writer+".tar.zst", prefix+"/") {
+		each(strings.TrimPrefix(h.Name, prefix+"/"), h.FileInfo().Mode().Perm(), data)
+		found = true
 	}
 	if !found {
 		t.Fatalf("the archive has no %s", prefix)

@@ -92,7 +92,7 @@ func (c *copying) member(ctx context.Context, t *testing.T, member int) {
 	for ctx.Err() == nil {
 		opts := append([]kgo.Opt{kgo.SeedBrokers(c.addr), kgo.TransactionalID(fmt.Sprintf("%s-%d", c.name, member)), kgo.TransactionTimeout(3 * time.Second), kgo.ConsumerGroup(c.name), kgo.ConsumeTopics(c.name),
 			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.RequireStableFetchOffsets(),
-			kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(20 * time.Millisecond), kgo.AlwaysRetryEOF()}, c.opts...)
+			kgo.RecordPartitioner(kgo.ManualPartitioner())}, rig.Retrying(c.opts...)...)
 		session, err := kgo.NewGroupTransactSession(opts...)
 		if err != nil {
 			t.Error(err)

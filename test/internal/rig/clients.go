@@ -73,11 +73,14 @@ func Page(addr, path string) (int, string) {
 	return r.StatusCode, string(body)
 }
 
-// NewClient is kgo.NewClient for brokers that come and go. Left alone, the client waits five seconds before it asks for metadata
-// again, and takes a connection that ends before its first answer for one that wants TLS.
-func NewClient(opts ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(append([]kgo.Opt{kgo.MetadataMinAge(20 * time.Millisecond), kgo.AlwaysRetryEOF()}, opts...)...)
+// Retrying are the options for brokers that come and go, and more. Left alone, a client waits five seconds before it asks for
+// metadata again, and takes a connection that ends before its first answer for one that wants TLS.
+func Retrying(more ...kgo.Opt) []kgo.Opt {
+	return append([]kgo.Opt{kgo.MetadataMinAge(20 * time.Millisecond), kgo.AlwaysRetryEOF()}, more...)
 }
+
+// NewClient is kgo.NewClient with the options of Retrying.
+func NewClient(opts ...kgo.Opt) (*kgo.Client, error) { return kgo.NewClient(Retrying(opts...)...) }
 
 func ShareClient(t *testing.T, addr string, opts ...kgo.Opt) *kgo.Client {
 	t.Helper()
