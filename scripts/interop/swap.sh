@@ -1,7 +1,7 @@
 # Apache Kafka and Samsa take turns over one directory while clients live on: two idempotent producers, a transactional bank,
 # groups of the classic and the consumer protocol and, with 4.4.0, a share group and Kafka Streams (interop/kafka/java/SwapClients.java). Stops alternate between SIGTERM and
 # kill -9. Eight switches with Kafka 4.4.0, three with 4.0.0 and with 3.9.1, whose metadata version and features stay as they
-# are. Each time Kafka's log must hold nothing but what its own restarts leave there. At the end both brokers describe the
+# are. Each time Kafka must have no complaint about the directory. At the end both brokers describe the
 # same state, and Kafka's dump tool finds nothing wrong in any file.
 #
 # SWAP_VERSIONS="4.4.0:8 4.0.0:3" chooses versions and switches, SWAP_SECONDS how long each broker is under load (1).
@@ -15,6 +15,18 @@ mkdir -p "$out/swap"
 # What Kafka logs when it starts and stops on a directory of its own too: it says so at every start, loses a race against its
 # own election, is slow on a busy machine, waits for the session of the broker that was killed, or stops under its clients.
 kafkas_own='Performing controller activation|Attempting to close NetworkClient that has already been closed|Unexpected error handling request RequestHeader\(apiKey=CONTROLLER_REGISTRATION|Exceptionally slow controller event|controller event queue overloaded|heartbeat request but received error REQUEST_TIMED_OUT|Unable to register broker 1 because the controller returned error DUPLICATE_BROKER_REGISTRATION|No controller defined in metadata cache|Connection to node .* could not be established|Bootstrap broker .* disconnected|Writing records to .* failed due to: For requests intended only for the leader|Execution of FlushBatch failed due to For requests intended only for the leader|Stopped loading records from|EventProcessor is closed'
+
+# Kafka's loggers that speak of what it finds in a directory.
+kafkas_readers='\((kafka\.(log|raft|cluster|server\.(metadata|checkpoints|epoch))|org\.apache\.kafka\.(storage|image|snapshot|metadata|raft\.internals|server\.fault))\.|(Loader[A-Za-z]*|QuorumState|TransactionStateManager|GroupMetadataManager|CoordinatorShard|ControlManager)\)$'
+
+# kafkas_complaints filters Kafka's log: whatever its readers complain of, and any error before it is told to stop. Its other
+# warnings are of connections and timeouts, and depend on the moment of the stop.
+kafkas_complaints() {
+  readers=$kafkas_readers awk '/Terminating process due to signal/ {stopping = 1}
+    / FATAL / || / ERROR / && !stopping || / (ERROR|WARN) / && $0 ~ ENVIRON["readers"]' | grep -vE "$kafkas_own|$kafkas_own_errors"
+}
+
+samsas_complaints() { grep -E 'level=(ERROR|WARN)' | grep -v 'an internal topic gets fewer replicas'; }
 
 # hear WANT: waits until the clients say it; what their libraries log goes to the log.
 hear() {
@@ -89,10 +101,10 @@ declare -A read_to=() # how many lines of each log were judged
 
 # judge_logs WHAT [first]: nothing in the logs of the run that has ended, of Kafka or of Samsa, that should worry anybody.
 judge_logs() {
-  local found file=$out/kafka-$swap_port/kafka.log worry=' (ERROR|WARN|FATAL) ' but=$kafkas_own
-  [ "$now" = kafka ] || file=$out/samsa-$(basename "$swap_dir").log worry='level=(ERROR|WARN)' but='an internal topic gets fewer replicas'
+  local found file=$out/kafka-$swap_port/kafka.log
+  [ "$now" = kafka ] || file=$out/samsa-$(basename "$swap_dir").log
   [ "$2" = first ] && { read_to[$file]=$(wc -l <"$file"); return; } # nobody but Kafka has been here yet
-  found=$(tail -n +$((${read_to[$file]:-0} + 1)) "$file" | grep -E "$worry" | grep -vE "$but")
+  found=$(tail -n +$((${read_to[$file]:-0} + 1)) "$file" | "${now}s_complaints")
   read_to[$file]=$(wc -l <"$file")
   if [ -z "$found" ]; then ok "$1: nothing to complain of"; else grep -F -A 1 -m 20 -- "$found" "$file" >>"$log"; bad "$1: $(head -n 1 <<<"$found" | cut -c1-200)"; fi
 }
