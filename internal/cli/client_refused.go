@@ -9,20 +9,17 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/samsalog/samsa/internal/peer"
 )
 
-// handshakeError is a TLS handshake that failed on an open connection.
-type handshakeError struct{ error }
-
-func (e handshakeError) Unwrap() error { return e.error }
-
 // notLetIn says why the first contact failed, and which setting to look at.
-func (s clientSettings) notLetIn(bootstrap string, err error) error {
+func notLetIn(s peer.Settings, bootstrap string, err error) error {
 	noTLS := fmt.Errorf("no TLS with %s: %w", bootstrap, rootCause(err))
 	noLogin := fmt.Errorf("the broker at %s refused the login: %w", bootstrap, err)
 	op, _ := errors.AsType[*net.OpError](err)
 	switch {
-	case errors.Is(err, errNoToken):
+	case errors.Is(err, peer.ErrNoToken):
 		return err
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return withHint(noTLS, "Name the authority of the broker's certificate in ssl.truststore.location.")
@@ -30,22 +27,22 @@ func (s clientSettings) notLetIn(bootstrap string, err error) error {
 		return withHint(noTLS, `Use a name that the broker's certificate has; "samsa secure DIR --host NAME" adds one.`)
 	case op != nil && op.Op == "remote error":
 		return withHint(noTLS, "The broker wants a certificate that it trusts (ssl.keystore.location), or other TLS versions or suites.")
-	case errors.As(err, new(handshakeError)) && (isNetwork(err) || errors.As(err, new(tls.RecordHeaderError))):
-		return withHint(noTLS, "security.protocol is %s. Does that port speak TLS?", s.protocol())
-	case errors.As(err, new(handshakeError)):
+	case errors.As(err, new(peer.HandshakeError)) && (isNetwork(err) || errors.As(err, new(tls.RecordHeaderError))):
+		return withHint(noTLS, "security.protocol is %s. Does that port speak TLS?", s.Protocol())
+	case errors.As(err, new(peer.HandshakeError)):
 		return noTLS
-	case errors.Is(err, kerr.SaslAuthenticationFailed) && s.get("sasl.mechanism") == "OAUTHBEARER":
+	case errors.Is(err, kerr.SaslAuthenticationFailed) && s.Get("sasl.mechanism") == "OAUTHBEARER":
 		return withHint(noLogin, "The broker's log says what is wrong with the token.")
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return withHint(noLogin, "Check the user and the password in sasl.jaas.config.")
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
-		return withHint(noLogin, "That listener does not have sasl.mechanism=%s.", s.get("sasl.mechanism"))
+		return withHint(noLogin, "That listener does not have sasl.mechanism=%s.", s.Get("sasl.mechanism"))
 	case errors.Is(err, kerr.IllegalSaslState):
-		return withHint(noLogin, "That listener has no logins: set security.protocol=%s.", strings.TrimPrefix(s.protocol(), "SASL_"))
+		return withHint(noLogin, "That listener has no logins: set security.protocol=%s.", strings.TrimPrefix(s.Protocol(), "SASL_"))
 	case s == nil || op != nil && op.Op == "dial":
 		return unreachable(bootstrap, err)
-	case s.hasTLS() && !s.hasSASL():
+	case s.HasTLS() && !s.HasSASL():
 		return withHint(unreachable(bootstrap, err), "The listener may want a login (security.protocol=SASL_SSL), or another certificate.")
 	}
-	return withHint(unreachable(bootstrap, err), "security.protocol is %s. Is that the listener's?", s.protocol())
+	return withHint(unreachable(bootstrap, err), "security.protocol is %s. Is that the listener's?", s.Protocol())
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/samsalog/samsa/internal/peer"
 )
 
 const (
@@ -31,7 +33,7 @@ type connection struct {
 	commandConfig string
 	timeout       time.Duration
 	// settings are what commandConfig holds, once a client has been made.
-	settings clientSettings
+	settings peer.Settings
 }
 
 // flags registers the connection's flags on cmd and its subcommands.
@@ -52,24 +54,24 @@ func (c *connection) flagBootstrap(cmd *cobra.Command) {
 }
 
 // configure reads --command-config, once: it may be a pipe. Its bootstrap.servers count where nothing else names a broker.
-func (c *connection) configure() (opts []kgo.Opt, err error) {
+func (c *connection) configure() (d *peer.Dialer, err error) {
 	if c.settings == nil {
 		if c.settings, err = readClientSettings(c.commandConfig); err != nil {
 			return nil, err
 		}
 	}
 	if !c.bootstrapFlag.Changed && c.bootstrap == defaultBootstrap && os.Getenv(bootstrapEnv) == "" {
-		c.bootstrap = cmp.Or(c.settings.get("bootstrap.servers"), c.bootstrap)
+		c.bootstrap = cmp.Or(c.settings.Get("bootstrap.servers"), c.bootstrap)
 	}
-	if opts, err = c.settings.options(c.timeout); err != nil {
+	if d, err = c.settings.Dialer(clientID, c.timeout); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.commandConfig, err)
 	}
-	return opts, nil
+	return d, nil
 }
 
 // client connects to the broker, so that a wrong address is told at once and not after retries.
 func (c *connection) client(ctx context.Context, opts ...kgo.Opt) (*kgo.Client, error) {
-	configured, err := c.configure()
+	dialer, err := c.configure()
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +85,7 @@ func (c *connection) client(ctx context.Context, opts ...kgo.Opt) (*kgo.Client, 
 		kgo.RequestTimeoutOverhead(min(max(c.timeout, 100*time.Millisecond), 15*time.Minute)), // the client takes no other
 		kgo.DisableClientMetrics(),
 	}
-	cl, err := kgo.NewClient(slices.Concat(base, configured, opts)...)
+	cl, err := kgo.NewClient(slices.Concat(base, clientOptions(dialer), opts)...)
 	if err != nil {
 		return nil, usagef("%w", err)
 	}
@@ -91,7 +93,7 @@ func (c *connection) client(ctx context.Context, opts ...kgo.Opt) (*kgo.Client, 
 	defer cancel()
 	if err := cl.Ping(ctx); err != nil {
 		cl.Close()
-		return nil, c.settings.notLetIn(c.bootstrap, err)
+		return nil, notLetIn(c.settings, c.bootstrap, err)
 	}
 	return cl, nil
 }
@@ -101,7 +103,7 @@ func parseSeeds(list string) ([]string, error) {
 	var seeds []string
 	for seed := range strings.SplitSeq(list, ",") {
 		seed = strings.TrimSpace(seed)
-		if name, address, ok := strings.Cut(seed, "://"); ok && isProtocol(name) {
+		if name, address, ok := strings.Cut(seed, "://"); ok && peer.IsProtocol(name) {
 			seed = address
 		}
 		if seed == "" {

@@ -109,7 +109,7 @@ properties: --command-config FILE, or SAMSA_COMMAND_CONFIG.`,
 	if len(args) > 0 && args[0] == "serve" {
 		return root
 	}
-	grouped("broker", newSecureCommand())
+	grouped("broker", newSecureCommand(), newFormatCommand())
 	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand())
 	grouped("offline", newDumpCommand(), newVerifyCommand(), newExplainCommand(), newRepairCommand(), newScrubCommand(), newAdoptCommand())
 	root.AddCommand(newVersionCommand())

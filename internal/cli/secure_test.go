@@ -18,6 +18,7 @@ import (
 	"github.com/samsalog/samsa/internal/keys"
 	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/login"
+	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/internal/secured"
 )
 
@@ -59,7 +60,7 @@ func (s site) does(line string, status int, texts ...string) string {
 	return r.stdout
 }
 
-func (s site) settings() clientSettings {
+func (s site) settings() peer.Settings {
 	settings, err := readClientSettings(s.file)
 	noError(s.t, err)
 	return settings
@@ -152,10 +153,10 @@ func TestTokenForAClientsSecret(t *testing.T) {
 		}
 	}))
 	defer issuer.Close()
-	for secret, want := range map[string]error{"right": nil, "wrong": errNoToken} {
-		m, err := clientSettings{"sasl.mechanism": "OAUTHBEARER", tokenURL: issuer.URL, "sasl.jaas.config": "M required clientId=c clientSecret=" + secret + ";"}.mechanism()
+	for secret, want := range map[string]error{"right": nil, "wrong": peer.ErrNoToken} {
+		m, err := peer.Settings{"sasl.mechanism": "OAUTHBEARER", "security.protocol": "SASL_PLAINTEXT", "sasl.oauthbearer.token.endpoint.url": issuer.URL, "sasl.jaas.config": "M required clientId=c clientSecret=" + secret + ";"}.Dialer(clientID, 0)
 		noError(t, err)
-		if _, first, err := m.Authenticate(t.Context(), ""); !errors.Is(err, want) || err == nil && !bytes.Contains(first, []byte("Bearer a.b.c")) {
+		if _, first, err := m.Login.Authenticate(t.Context(), ""); !errors.Is(err, want) || err == nil && !bytes.Contains(first, []byte("Bearer a.b.c")) {
 			t.Errorf("with the %s secret: %q, %v", secret, first, err)
 		}
 	}

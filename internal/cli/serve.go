@@ -9,11 +9,13 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/samsalog/samsa"
+	"github.com/samsalog/samsa/internal/node"
 	"github.com/samsalog/samsa/vfs/overlay"
 )
 
@@ -53,6 +55,8 @@ Settings have Kafka's names and meanings. Of the same setting given twice the
 later in this list counts: the file of --config, the environment
 (SAMSA_LOG_RETENTION_MS is log.retention.ms), --set, --dir, --listen and --http.
 
+With process.roles=broker it joins a cluster under Apache Kafka's controllers.
+
 With --tls it first does what "samsa secure" does. A directory that is secured
 stays so without the flag.
 
@@ -88,7 +92,7 @@ alter or delete is refused. What has to be written goes to --scratch.`,
 	flags.BoolVar(&opts.check, "check", false, "print the settings that all this comes to, or what is wrong with them, and start nothing")
 	flags.BoolVar(&opts.tls, "tls", false, "make the keys, the --user and the rights that the directory lacks")
 	opts.securing.flags(cmd)
-	durationVar(flags, &opts.stopTimeout, "stop-timeout", 30*time.Second, 0, "how long to let requests finish when stopping")
+	durationVar(flags, &opts.stopTimeout, "stop-timeout", 30*time.Second, 0, "how long to hand partitions over and let requests finish when stopping")
 	return cmd
 }
 
@@ -106,7 +110,7 @@ func (o *serveOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	warn(logger, warnings)
-	if !o.readOnly {
+	if !o.readOnly && strings.TrimSpace(c.Properties["process.roles"]) != "broker" {
 		for _, doubt := range doubts(c) {
 			logger.Warn(doubt)
 		}
@@ -171,7 +175,9 @@ func explainStart(err error) error {
 	err = fmt.Errorf("the broker did not start: %w", err)
 	switch {
 	case errors.Is(err, samsa.ErrLargerCluster):
-		return withHint(err, `"samsa serve --read-only" reads it without changing it, "samsa adopt DIR --solo" makes it a cluster of one node.`)
+		return withHint(err, `With its own server.properties and process.roles=broker it takes its place in that cluster. "samsa serve --read-only" reads it without changing it, "samsa adopt DIR --solo" makes it a cluster of one node.`)
+	case errors.Is(err, node.ErrNotJoined):
+		return withHint(err, `If the broker is new, run "samsa format --config FILE --cluster-id ID".`)
 	case errors.Is(err, samsa.ErrNoMetadata):
 		return withHint(err, `"samsa adopt DIR --from-logs" makes metadata from what the partitions tell.`)
 	}

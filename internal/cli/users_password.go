@@ -152,9 +152,9 @@ func (o *passwordOptions) saveSettings(name, password string, credentials []kadm
 		return nil
 	}
 	own := o.conn.settings
-	props := map[string]string{"security.protocol": "SASL_" + strings.TrimPrefix(own.protocol(), "SASL_"), "sasl.jaas.config": secured.JAAS(name, password)}
+	props := map[string]string{"security.protocol": "SASL_" + strings.TrimPrefix(own.Protocol(), "SASL_"), "sasl.jaas.config": secured.JAAS(name, password)}
 	for _, c := range credentials {
-		if props["sasl.mechanism"] = c.Mechanism.String(); c.Mechanism.String() == own.get("sasl.mechanism") {
+		if props["sasl.mechanism"] = c.Mechanism.String(); c.Mechanism.String() == own.Get("sasl.mechanism") {
 			break
 		}
 	}

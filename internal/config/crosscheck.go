@@ -12,7 +12,7 @@ import (
 func crossCheck(l Layers) error {
 	_, err := l.Listeners("localhost")
 	return errors.Join(
-		err, checkNode(l), checkLogs(l), checkCordoned(l), checkSockets(l), checkReplication(l), checkCoordinator(l),
+		err, checkNode(l), checkMember(l), checkLogs(l), checkCordoned(l), checkSockets(l), checkReplication(l), checkCoordinator(l),
 		checkBounds(l, "group.consumer.", "session.timeout.ms", "heartbeat.interval.ms", "assignment.interval.ms"),
 		checkBounds(l, "group.share.", "session.timeout.ms", "heartbeat.interval.ms", "assignment.interval.ms",
 			"delivery.count.limit", "record.lock.duration.ms", "partition.max.record.locks"),
@@ -149,7 +149,7 @@ func unsupported(l Layers) error {
 	refuse(l.shown("principal.builder.class") != *BrokerKeys().Lookup("principal.builder.class").Default, "principal.builder.class", "principals are made by a Java class")
 	refuse(l.Bool("remote.log.storage.system.enable"), "remote.log.storage.system.enable", "there is no tiered storage")
 	if roles := l.List("process.roles"); l.IsSet("process.roles") {
-		refuse(!slices.Contains(roles, "broker") || !slices.Contains(roles, "controller"), "process.roles", "a node is broker and controller in one")
+		refuse(!slices.Contains(roles, "broker"), "process.roles", "the controllers of a cluster are Apache Kafka's")
 	}
 	for name, v := range l.Static.values {
 		if key, _ := listenerKey(name); key == "principal.builder.class" && v.Text != *BrokerKeys().Lookup(key).Default {
@@ -158,7 +158,7 @@ func unsupported(l Layers) error {
 	}
 	for _, v := range l.List("controller.quorum.voters") {
 		id, _, _ := strings.Cut(v, "@")
-		refuse(id != fmt.Sprint(l.Int("node.id")), "controller.quorum.voters", "a node is its own and only controller")
+		refuse(!l.BrokerOnly() && id != fmt.Sprint(l.Int("node.id")), "controller.quorum.voters", "a node is its own and only controller, unless process.roles=broker")
 	}
 	return errors.Join(errs...)
 }

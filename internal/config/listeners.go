@@ -40,6 +40,8 @@ type Listeners struct {
 	Advertised []Endpoint
 	// InterBroker is the name of the listener that brokers use among themselves.
 	InterBroker string
+	// ToControllers has name and protocol of the listener at which a node that is only a broker reaches its controllers.
+	ToControllers Endpoint
 }
 
 // Listeners reads listeners, advertised.listeners, listener.security.protocol.map, controller.listener.names
@@ -93,7 +95,9 @@ func (l Layers) checkListeners(out *Listeners, all []Endpoint, controllers []str
 			require(protocols[out.InterBroker] != "", "inter.broker.listener.name: %s is not in listener.security.protocol.map", out.InterBroker))
 	}
 	names := setOf(namesOf(all))
-	if l.IsSet("controller.listener.names") {
+	if l.BrokerOnly() {
+		errs = append(errs, out.findControllers(controllers, protocols))
+	} else if l.IsSet("controller.listener.names") {
 		errs = append(errs, require(len(out.Controller) > 0, "controller.listener.names: none of %s is in listeners", strings.Join(controllers, ",")))
 	}
 	errs = append(errs,

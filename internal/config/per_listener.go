@@ -89,6 +89,9 @@ func (e Endpoint) ProtocolID() int16 { return int16(slices.Index(securityProtoco
 // unheeded warns of security settings that look as if they acted, and do not, here as in Kafka.
 func unheeded(l Layers) (warnings []Warning) {
 	ls, _ := l.Listeners("") // crossCheck has passed
+	if l.BrokerOnly() {
+		ls.Controller = []Endpoint{ls.ToControllers}
+	}
 	for _, name := range slices.Sorted(maps.Keys(l.Static.values)) {
 		if why := whyUnheeded(l.Static, name, slices.Concat(ls.Bind, ls.Controller)); why != "" && IsSecurity(name) {
 			warnings = append(warnings, Warning{Key: name, Text: name + " " + why})

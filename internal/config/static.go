@@ -148,3 +148,6 @@ func unknownText(name string) string {
 	}
 	return text
 }
+
+// Properties returns a copy of all that was given.
+func (s *Static) Properties() map[string]string { return Merge(s.props) }

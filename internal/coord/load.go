@@ -43,6 +43,9 @@ func (s *shard[M]) load() error {
 		}
 		at = next
 	}
+	if !s.awaitCommit(at - 1) {
+		return errStopped
+	}
 	s.parked.written = record.NoOffset
 	s.loads.add(time.Since(started))
 	if l.unreadable > 0 {
@@ -54,6 +57,19 @@ func (s *shard[M]) load() error {
 			"records", l.records, "bytes", l.bytes, "took", time.Since(started))
 	}
 	return nil
+}
+
+// awaitCommit keeps the machine from acting on records that the next leader may not have; false if the shard ends first.
+func (s *shard[M]) awaitCommit(last record.Offset) bool {
+	defer s.wakeUp() // the notices were also for operations
+	for !s.committed(last) {
+		select {
+		case <-s.wake:
+		case <-s.stop:
+			return false
+		}
+	}
+	return true
 }
 
 type loading[M Machine] struct {

@@ -152,6 +152,9 @@ func (s *shard[M]) append(b batch) (record.Offset, error) {
 func (s *shard[M]) appendFailed(b batch, cause error) error {
 	attrs := []any{"topic", s.o.Topic, "partition", s.partition, "records", b.records, "err", cause}
 	err := appendError(cause, s.o.AppendError)
+	if s.part.LeaderEpoch() != s.epoch || errors.Is(err, ErrNotAvailable) {
+		return err // the cluster is changing, and the replicas tell of that
+	}
 	if errors.Is(err, ErrTooLarge) {
 		hint := "raise max.message.bytes of " + s.o.Topic
 		if s.o.CodecSetting != "" && s.o.Codec() == record.None {
@@ -234,7 +237,7 @@ func (s *shard[M]) finish(r Result, err error) {
 // committed reports whether a record at offset is below the high watermark.
 func (s *shard[M]) committed(offset record.Offset) bool {
 	log := s.part.Log()
-	return log != nil && log.HighWatermark() > offset
+	return log != nil && log.HighWatermark() > offset && s.part.LeaderEpoch() == s.epoch // a follower's tells of other records
 }
 
 // errTimedOut is what completions get whose records were not committed in time.

@@ -31,7 +31,7 @@ const (
 const adminClientID = "__admin_client"
 
 // produce appends one batch to each partition of the request (broker side: ReplicaManager.appendRecords).
-// With one replica an appended batch is below the high watermark at once, so acks=all waits for nothing.
+// With acks=all it waits until the batches are below the high watermark.
 func (h *Handler) produce(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.ProduceRequest)
 	resp := &produceAnswer{}
@@ -54,8 +54,13 @@ func (h *Handler) produce(ctx context.Context, r *wire.Request) wire.Reply {
 	}
 	r.PassTurn()
 	for i := range batches {
-		slow = p.settle(resp, &batches[i]) || slow
+		slow = batches[i].settle() || slow
 	}
+	followers := replicaWait{ctx: ctx, r: r, millis: req.TimeoutMillis}
+	for i := range batches {
+		p.answer(resp, &batches[i], followers.wait)
+	}
+	slow = slow || !followers.deadline.IsZero()
 	if req.Acks == 0 {
 		// A closed connection is the only way to tell a client that does not listen.
 		return wire.Reply{None: !p.failed, Close: p.failed, Slow: slow}
@@ -83,6 +88,7 @@ type produced struct {
 	id    record.UUID
 	part  *replica.Partition
 	out   *kmsg.ProduceResponseTopicPartition
+	epoch record.LeaderEpoch
 	info  storage.AppendInfo
 	err   error
 }
@@ -210,18 +216,27 @@ func (c *produceCall) write(b *produced) {
 		b.err = b.part.CheckInSync()
 	}
 	if b.err == nil {
+		b.epoch = b.part.LeaderEpoch()
 		b.info, b.err = b.part.Write(&b.Incoming, o)
 	}
 }
 
-// settle answers for a batch once it may be acknowledged, and reports whether that was a wait.
-func (c *produceCall) settle(resp *produceAnswer, b *produced) (waited bool) {
+// settle reports whether it had to wait for the disk.
+func (b *produced) settle() (waited bool) {
 	if b.err == nil {
 		waited, b.err = b.part.Settle(b.info)
 	}
+	return waited
+}
+
+// answer answers for a batch once it may be acknowledged.
+func (c *produceCall) answer(resp *produceAnswer, b *produced, wait replica.Waiter) {
+	if b.err == nil && c.req.Acks == -1 {
+		b.err = b.part.AwaitCommit(b.epoch, b.info.LastOffset, wait)
+	}
 	if b.err == nil {
 		b.out.BaseOffset, b.out.LogAppendTime, b.out.LogStartOffset = int64(b.info.FirstOffset), b.info.LogAppendTimeMs, int64(b.info.LogStartOffset)
-		return waited
+		return
 	}
 	c.refuse(b, produceCode(b.err), b.err.Error())
 	c.fail(b.out, b.part, b.err)
@@ -230,7 +245,6 @@ func (c *produceCall) settle(resp *produceAnswer, b *produced) (waited bool) {
 		b.out.CurrentLeader.LeaderID, b.out.CurrentLeader.LeaderEpoch = leader, int32(epoch)
 		c.leaderHint(&resp.ProduceResponse, b.out)
 	}
-	return waited
 }
 
 // batchFault is what is wrong with the shape of a partition's records.

@@ -19,6 +19,7 @@ import (
 // The version of Fetch from which …
 const (
 	fetchSessions  = 7  // … sessions exist (KIP-227)
+	fetchFollowers = 11 // … consumers may read from followers (KIP-392)
 	fetchFlexible  = 12 // … encodings are flexible, and divergence is reported (KIP-595)
 	fetchTopicID   = 13 // … topics are named by id (KIP-516)
 	fetchReplica   = 15 // … the replica's id stands in a tagged struct (KIP-903)
@@ -39,7 +40,7 @@ func (h *Handler) fetch(ctx context.Context, r *wire.Request) wire.Reply {
 	if refused != 0 {
 		return wire.Reply{Pieces: encodeFetch(r.Version, &fetchAnswer{err: refused}), Throttle: chargeFetch(account, r, nil)}
 	}
-	f := &fetchCall{h: h, r: r, image: image, parts: sess.parts, iso: iso, replica: fetchingReplica(r.Version, req)}
+	f := &fetchCall{h: h, r: r, req: req, received: time.Now(), image: image, parts: sess.parts, iso: iso, replica: fetchingReplica(r.Version, req)}
 	if f.replica >= 0 {
 		f.iso = storage.LogEnd
 	}
@@ -86,6 +87,7 @@ type fetchPart struct {
 	id           record.UUID
 	partition    int32
 	offset       record.Offset
+	logStart     record.Offset // of a follower
 	maxBytes     int
 	currentEpoch record.LeaderEpoch
 	fetchedEpoch record.LeaderEpoch
@@ -108,8 +110,11 @@ func (r *fetchResult) release() { r.fetched.Region.Release() }
 
 // fetchCall is one Fetch on its way.
 type fetchCall struct {
-	h        *Handler
-	r        *wire.Request
+	h   *Handler
+	r   *wire.Request
+	req *kmsg.FetchRequest
+	// received is zero after the first read.
+	received time.Time
 	image    *metadata.Image
 	parts    []*fetchPart
 	iso      storage.Isolation
@@ -123,10 +128,11 @@ type fetchCall struct {
 // run reads until there is enough, something must be told at once, or time is over.
 func (f *fetchCall) run(ctx context.Context, minBytes int, wait time.Duration) {
 	deadline := time.Now().Add(wait)
-	for {
+	for waited := false; ; waited = true {
 		bytes, now := f.read()
+		f.received = time.Time{}
 		left := time.Until(deadline)
-		if now || bytes >= minBytes || left <= 0 || len(f.parts) == 0 {
+		if now || bytes >= minBytes || left <= 0 || len(f.parts) == 0 || waited && f.owesWatermarks() {
 			return
 		}
 		if !f.wait(ctx, minBytes-bytes, left) {
@@ -138,6 +144,21 @@ func (f *fetchCall) run(ctx context.Context, minBytes int, wait time.Duration) {
 		f.releaseAll()
 		f.image = f.h.deps.Metadata.Image()
 	}
+}
+
+// owesWatermarks reports whether a follower has yet to hear of a high watermark or a log start.
+func (f *fetchCall) owesWatermarks() bool {
+	if f.replica < 0 {
+		return false
+	}
+	for i, p := range f.found {
+		if told := f.parts[i]; p != nil && told.sentHW >= 0 && f.results[i].code == 0 {
+			if o := p.Log().Offsets(); int64(o.HighWatermark) != told.sentHW || int64(o.LogStartOffset) != told.sentLogStart {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (f *fetchCall) releaseAll() {
@@ -167,6 +188,7 @@ func (f *fetchCall) read() (bytes int, now bool) {
 		part, err := f.find(p)
 		if errors.Is(err, replica.ErrUnknownPartition) {
 			res.code, res.unread = unknownCode(f.r.Version, f.image, p), true
+			now = now || f.replica >= 0 && f.h.deps.Cluster != nil // it has heard of the partition first, and will ask again
 			continue
 		}
 		f.found[i] = part
@@ -183,7 +205,7 @@ func (f *fetchCall) read() (bytes int, now bool) {
 			bytes += n
 			budget, first = max(0, budget-n), false
 		}
-		now = now || res.fetched.Diverging != nil
+		now = now || res.fetched.Diverging != nil || res.fetched.Nearer != nil
 	}
 	return bytes, now || refused == len(f.parts)
 }
@@ -220,6 +242,8 @@ func (f *fetchCall) readOne(part *replica.Partition, p *fetchPart, limit int, at
 	return part.Fetch(replica.Read{
 		Offset: p.offset, MaxBytes: limit, AtLeastOne: atLeastOne, Isolation: f.iso,
 		CurrentLeaderEpoch: p.currentEpoch, LastFetchedEpoch: p.fetchedEpoch, Replica: f.replica,
+		ReplicaEpoch: f.req.ReplicaState.Epoch, ReplicaLogStart: p.logStart, Received: f.received,
+		AnyReplica: f.replica < 0 && f.r.Version >= fetchFollowers || f.replica == debuggingReplica, Rack: f.req.Rack,
 	})
 }
 
@@ -243,6 +267,7 @@ func (f *fetchCall) fail(res *fetchResult, part *replica.Partition, err error) {
 	switch {
 	case errors.Is(err, replica.ErrNotLeader) || errors.Is(err, replica.ErrFencedLeaderEpoch):
 		res.leader, res.epoch = presentLeader(f.image, part, res.part.id, res.part.partition)
+	case errors.Is(err, replica.ErrUnknownLeaderEpoch): // the client has heard of an election first
 	case errors.Is(err, storage.ErrOffsetOutOfRange):
 		f.h.deps.Logger.Debug("fetch outside the log", "client", f.r.Client.Addr, "client_id", f.r.ClientID, "topic", res.part.topic, "partition", res.part.partition, "offset", res.part.offset, "err", err)
 	case errors.Is(err, errNegativeLimit):
@@ -265,6 +290,9 @@ func (f *fetchCall) wait(ctx context.Context, need int, left time.Duration) bool
 		if p != nil && f.results[i].code == 0 && p.Bound(f.iso) != f.boundSeen(i) {
 			return true
 		}
+	}
+	if f.owesWatermarks() {
+		w.WakeSoon()
 	}
 	return f.r.Wait(ctx, w.Done(), left)
 }

@@ -2,6 +2,7 @@ package handler
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,6 +31,12 @@ func specialTimestampSince(ts int64) int16 {
 		return maxInt16
 	}
 }
+
+// listOffsetsNotAvailable is the version from which clients know OFFSET_NOT_AVAILABLE.
+const listOffsetsNotAvailable = 5
+
+// debuggingReplica is the replica id of tools that compare replicas; followers answer them too.
+const debuggingReplica = -2
 
 const maxInt16 = 1<<15 - 1
 
@@ -83,10 +90,13 @@ func (h *Handler) listOffset(image *metadata.Image, r *wire.Request, req *kmsg.L
 	case !known:
 		out.ErrorCode = kerr.UnknownServerError.Code
 	default:
-		if req.ReplicaID >= 0 {
+		if req.ReplicaID >= 0 || req.ReplicaID == debuggingReplica && h.deps.Cluster != nil {
 			iso = storage.LogEnd
 		}
-		found, err := part.ListOffset(p.Timestamp, iso, record.LeaderEpoch(p.CurrentLeaderEpoch))
+		found, err := part.ListOffset(p.Timestamp, iso, record.LeaderEpoch(p.CurrentLeaderEpoch), req.ReplicaID == debuggingReplica)
+		if errors.Is(err, replica.ErrOffsetNotAvailable) && r.Version < listOffsetsNotAvailable {
+			err = kerr.LeaderNotAvailable
+		}
 		if err != nil {
 			out.ErrorCode = code(err)
 			break

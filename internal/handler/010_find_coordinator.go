@@ -11,10 +11,10 @@ import (
 
 	"github.com/samsalog/samsa/internal/acl"
 	"github.com/samsalog/samsa/internal/group"
-	"github.com/samsalog/samsa/internal/metadata"
 	sharestate "github.com/samsalog/samsa/internal/share/coordinator"
 	"github.com/samsalog/samsa/internal/txn"
 	"github.com/samsalog/samsa/internal/wire"
+	"github.com/samsalog/samsa/record"
 )
 
 // The version of FindCoordinator from which …
@@ -110,19 +110,10 @@ func (h *Handler) coordinatorOf(ctx context.Context, what, key, topic string, lo
 		h.deps.Logger.Warn("cannot tell a coordinator", what, key, "err", err)
 		return -1, &fault{kerr.CoordinatorNotAvailable, ""}
 	}
-	if p := partitionOf(h.deps.Metadata.Image(), topic, partition); p != nil && p.Leader >= 0 {
+	if p := h.deps.Metadata.Image().Topics.Partition(record.TopicPartition{Topic: topic, Partition: partition}); p != nil && p.Leader >= 0 {
 		return p.Leader, nil
 	}
 	return -1, &fault{kerr.CoordinatorNotAvailable, ""}
-}
-
-// partitionOf is a partition by topic name; nil when there is none.
-func partitionOf(image *metadata.Image, topic string, partition int32) *metadata.Partition {
-	t := image.Topics.ByName(topic)
-	if t == nil || partition < 0 || int(partition) >= len(t.Partitions) {
-		return nil
-	}
-	return t.Partitions[partition]
 }
 
 // sharePartitionKey checks a key of the form group:topicId:partition. The group may have colons in it.

@@ -47,11 +47,11 @@ func (h *Handler) apiVersions(_ context.Context, r *wire.Request) wire.Reply {
 		return wire.Reply{Body: resp}
 	}
 	for _, key := range slices.Sorted(maps.Keys(h.routes)) {
-		if h.routes[key].unlisted {
+		if h.routes[key].unlisted || h.newest(key) < h.routes[key].listed {
 			continue
 		}
 		k := kmsg.NewApiVersionsResponseApiKey()
-		k.ApiKey, k.MinVersion, k.MaxVersion = key, h.routes[key].listed, h.routes[key].max
+		k.ApiKey, k.MinVersion, k.MaxVersion = key, h.routes[key].listed, h.newest(key)
 		resp.ApiKeys = append(resp.ApiKeys, k)
 	}
 	if r.Version >= versionsSoftware {

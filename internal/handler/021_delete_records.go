@@ -10,15 +10,17 @@ import (
 	"github.com/samsalog/samsa/record"
 )
 
-// deleteRecords raises log starts. With one replica nobody else has to follow, so nothing waits.
-func (h *Handler) deleteRecords(_ context.Context, r *wire.Request) wire.Reply {
+// deleteRecords raises log starts, and waits until the living followers have too.
+func (h *Handler) deleteRecords(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.DeleteRecordsRequest)
 	resp := req.ResponseKind().(*kmsg.DeleteRecordsResponse)
 	image := h.deps.Metadata.Image()
-	for _, t := range req.Topics {
+	followers := replicaWait{ctx: ctx, r: r, millis: req.TimeoutMillis}
+	var waits []func()
+	for i, t := range req.Topics {
 		out := kmsg.NewDeleteRecordsResponseTopic()
 		out.Topic = t.Topic
-		for _, p := range t.Partitions {
+		for j, p := range t.Partitions {
 			op := kmsg.NewDeleteRecordsResponseTopicPartition()
 			op.Partition, op.LowWatermark = p.Partition, -1
 			part, err := h.hostedByName(image, t.Topic, p.Partition)
@@ -30,10 +32,17 @@ func (h *Handler) deleteRecords(_ context.Context, r *wire.Request) wire.Reply {
 				low, err = part.DeleteRecords(record.Offset(p.Offset))
 				op.LowWatermark = int64(low)
 			}
-			op.ErrorCode = code(err)
+			if op.ErrorCode = code(err); err == nil {
+				waits = append(waits, func() {
+					resp.Topics[i].Partitions[j].ErrorCode = code(part.AwaitLogStart(record.Offset(op.LowWatermark), followers.wait))
+				})
+			}
 			out.Partitions = append(out.Partitions, op)
 		}
 		resp.Topics = append(resp.Topics, out)
+	}
+	for _, wait := range waits {
+		wait()
 	}
 	return wire.Reply{Body: resp}
 }

@@ -2,6 +2,7 @@ package handler
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,12 +14,13 @@ import (
 )
 
 // alterConfigs replaces all configs of each resource by those given: what is not named is unset.
-func (h *Handler) alterConfigs(_ context.Context, r *wire.Request) wire.Reply {
+func (h *Handler) alterConfigs(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.AlterConfigsRequest)
 	resp := req.ResponseKind().(*kmsg.AlterConfigsResponse)
 	double := twice(len(req.Resources), func(i int) metadata.ConfigResource {
 		return metadata.ConfigResource{Type: int8(req.Resources[i].ResourceType), Name: req.Resources[i].ResourceName}
 	})
+	passed := &kmsg.AlterConfigsRequest{ValidateOnly: req.ValidateOnly}
 	for i, res := range req.Resources {
 		out := kmsg.NewAlterConfigsResponseResource()
 		out.ResourceType, out.ResourceName = res.ResourceType, res.ResourceName
@@ -26,8 +28,15 @@ func (h *Handler) alterConfigs(_ context.Context, r *wire.Request) wire.Reply {
 		if !double[i] {
 			err = h.replace(r, res, req.ValidateOnly)
 		}
+		if errors.Is(err, errForController) {
+			passed.Resources = append(passed.Resources, res)
+			continue
+		}
 		out.ErrorCode, out.ErrorMessage = configCode(err)
 		resp.Resources = append(resp.Resources, out)
+	}
+	if len(passed.Resources) > 0 {
+		resp.Resources = append(resp.Resources, h.askController(ctx, r, passed).(*kmsg.AlterConfigsResponse).Resources...)
 	}
 	return wire.Reply{Body: resp}
 }

@@ -2,6 +2,7 @@ package handler
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -12,12 +13,13 @@ import (
 )
 
 // incrementalAlterConfigs sets, unsets and extends single configs of each resource (KIP-339).
-func (h *Handler) incrementalAlterConfigs(_ context.Context, r *wire.Request) wire.Reply {
+func (h *Handler) incrementalAlterConfigs(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.IncrementalAlterConfigsRequest)
 	resp := req.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
 	double := twice(len(req.Resources), func(i int) metadata.ConfigResource {
 		return metadata.ConfigResource{Type: int8(req.Resources[i].ResourceType), Name: req.Resources[i].ResourceName}
 	})
+	passed := &kmsg.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
 	for i, res := range req.Resources {
 		out := kmsg.NewIncrementalAlterConfigsResponseResource()
 		out.ResourceType, out.ResourceName = res.ResourceType, res.ResourceName
@@ -25,8 +27,15 @@ func (h *Handler) incrementalAlterConfigs(_ context.Context, r *wire.Request) wi
 		if !double[i] {
 			err = h.amend(r, res, req.ValidateOnly)
 		}
+		if errors.Is(err, errForController) {
+			passed.Resources = append(passed.Resources, res)
+			continue
+		}
 		out.ErrorCode, out.ErrorMessage = configCode(err)
 		resp.Resources = append(resp.Resources, out)
+	}
+	if len(passed.Resources) > 0 {
+		resp.Resources = append(resp.Resources, h.askController(ctx, r, passed).(*kmsg.IncrementalAlterConfigsResponse).Resources...)
 	}
 	return wire.Reply{Body: resp}
 }

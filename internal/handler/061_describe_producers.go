@@ -35,7 +35,7 @@ func (h *Handler) partitionProducers(image *metadata.Image, topic string, partit
 	}
 	part, err := h.hostedByName(image, topic, partition)
 	if err == nil {
-		err = part.CheckLeads()
+		err = part.CheckReadable()
 	}
 	if err != nil {
 		out.ErrorCode = code(err)

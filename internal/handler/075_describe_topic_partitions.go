@@ -11,6 +11,7 @@ import (
 	"github.com/samsalog/samsa/internal/layout"
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/wire"
+	"github.com/samsalog/samsa/record"
 )
 
 // describeTopicPartitions describes topics in the order of their names, a bounded number of partitions at a time; the
@@ -64,7 +65,7 @@ func (h *Handler) describeTopicPartitions(_ context.Context, r *wire.Request) wi
 }
 
 func hasPartition(image *metadata.Image, topic string, n int32) bool {
-	return partitionOf(image, topic, n) != nil
+	return image.Topics.Partition(record.TopicPartition{Topic: topic, Partition: n}) != nil
 }
 
 // askedNames are the topics to describe, each once and sorted; all of them when none is named.

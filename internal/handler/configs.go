@@ -86,6 +86,9 @@ func (h *Handler) edit(kind int8, name string, change editor, validateOnly bool)
 			return faultf(kerr.InvalidRequest, "%s", err)
 		}
 	}
+	if h.deps.Cluster != nil {
+		return errForController
+	}
 	if kind == metadata.TopicResource && image.Topics.ByName(name) == nil {
 		return faultf(kerr.UnknownTopicOrPartition, "there is no topic %s", name)
 	}

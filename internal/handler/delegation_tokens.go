@@ -22,7 +22,7 @@ func dealsInTokens(c *wire.Client) bool {
 func (h *Handler) tokenSecret() string { return h.deps.Config().String("delegation.token.secret.key") }
 
 // createDelegationToken (38) makes a token for the client, or for whom it names (KIP-373).
-func (h *Handler) createDelegationToken(_ context.Context, r *wire.Request) wire.Reply {
+func (h *Handler) createDelegationToken(ctx context.Context, r *wire.Request) wire.Reply {
 	req := r.Body.(*kmsg.CreateDelegationTokenRequest)
 	resp := &kmsg.CreateDelegationTokenResponse{IssueTimestamp: -1, ExpiryTimestamp: -1, MaxTimestamp: -1}
 	requester, named := r.Client.Principal, req.OwnerPrincipalName != nil && *req.OwnerPrincipalName != ""
@@ -46,6 +46,8 @@ func (h *Handler) createDelegationToken(_ context.Context, r *wire.Request) wire
 		resp.ErrorCode = kerr.DelegationTokenAuthorizationFailed.Code
 	case !areUsers:
 		resp.ErrorCode = kerr.InvalidPrincipalType.Code
+	case h.deps.Cluster != nil:
+		return h.forward(ctx, r)
 	default:
 		t, err := h.deps.Controller.CreateToken(owner, requester, renewers, req.MaxLifetimeMillis)
 		if resp.ErrorCode, _ = err.Wire(); err != nil {
@@ -69,14 +71,20 @@ func renewersOf(req *kmsg.CreateDelegationTokenRequest) (renewers []string, areU
 }
 
 // renewDelegationToken (39) is for a token's owner and renewers.
-func (h *Handler) renewDelegationToken(_ context.Context, r *wire.Request) wire.Reply {
+func (h *Handler) renewDelegationToken(ctx context.Context, r *wire.Request) wire.Reply {
+	if h.deps.Cluster != nil && dealsInTokens(r.Client) {
+		return h.forward(ctx, r)
+	}
 	req := r.Body.(*kmsg.RenewDelegationTokenRequest)
 	code, expiry := moveExpiry(r.Client, h.deps.Controller.RenewToken, req.HMAC, req.RenewTimeMillis)
 	return wire.Reply{Body: &kmsg.RenewDelegationTokenResponse{ErrorCode: code, ExpiryTimestamp: expiry}}
 }
 
 // expireDelegationToken (40) is for the same.
-func (h *Handler) expireDelegationToken(_ context.Context, r *wire.Request) wire.Reply {
+func (h *Handler) expireDelegationToken(ctx context.Context, r *wire.Request) wire.Reply {
+	if h.deps.Cluster != nil && dealsInTokens(r.Client) {
+		return h.forward(ctx, r)
+	}
 	req := r.Body.(*kmsg.ExpireDelegationTokenRequest)
 	code, expiry := moveExpiry(r.Client, h.deps.Controller.ExpireToken, req.HMAC, req.ExpiryPeriodMillis)
 	return wire.Reply{Body: &kmsg.ExpireDelegationTokenResponse{ErrorCode: code, ExpiryTimestamp: expiry}}

@@ -20,6 +20,9 @@ func codes() []codeRow {
 		{replica.ErrFencedLeaderEpoch, kerr.FencedLeaderEpoch},
 		{replica.ErrUnknownLeaderEpoch, kerr.UnknownLeaderEpoch},
 		{replica.ErrNotEnoughReplicas, kerr.NotEnoughReplicas},
+		{replica.ErrNotEnoughReplicasAfterAppend, kerr.NotEnoughReplicasAfterAppend},
+		{replica.ErrTimedOut, kerr.RequestTimedOut},
+		{replica.ErrOffsetNotAvailable, kerr.OffsetNotAvailable},
 		{replica.ErrPolicy, kerr.PolicyViolation},
 
 		{storage.ErrOffsetOutOfRange, kerr.OffsetOutOfRange},

@@ -114,7 +114,9 @@ func (e *fetchEncoder) partition(r *fetchResult) {
 		e.int64(start)
 	}
 	e.aborted(r)
-	if e.version >= 11 {
+	if f.Nearer != nil {
+		e.int32(*f.Nearer)
+	} else if e.version >= fetchFollowers {
 		e.int32(-1) // preferred read replica: none (F-14)
 	}
 	e.region(f.Region)

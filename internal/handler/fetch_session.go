@@ -233,7 +233,7 @@ func eachPart(req *kmsg.FetchRequest, byID bool, f func(*fetchPart)) {
 		for _, p := range t.Partitions {
 			part := &fetchPart{
 				topic: t.Topic, partition: p.Partition,
-				offset: record.Offset(p.FetchOffset), maxBytes: int(p.PartitionMaxBytes),
+				offset: record.Offset(p.FetchOffset), logStart: record.Offset(p.LogStartOffset), maxBytes: int(p.PartitionMaxBytes),
 				currentEpoch: record.LeaderEpoch(p.CurrentLeaderEpoch), fetchedEpoch: record.LeaderEpoch(p.LastFetchedEpoch),
 				sentHW: -1, sentLogStart: -1,
 			}
@@ -333,7 +333,7 @@ func (p *fetchPart) news(r *fetchResult) bool {
 		return true
 	}
 	hw, start := int64(r.fetched.HighWatermark), int64(r.fetched.LogStartOffset)
-	news := r.fetched.Region.Length > 0 || r.fetched.Diverging != nil || hw != p.sentHW || start != p.sentLogStart
+	news := r.fetched.Region.Length > 0 || r.fetched.Diverging != nil || r.fetched.Nearer != nil || hw != p.sentHW || start != p.sentLogStart
 	p.sentHW, p.sentLogStart = hw, start
 	return news
 }

@@ -23,9 +23,11 @@ import (
 // Deps are the rooms that requests are passed on to. All are required, except where said.
 type Deps struct {
 	// Config returns the configuration in force; it is asked for each request.
-	Config     func() config.Layers
-	Metadata   *metadata.Store
+	Config   func() config.Layers
+	Metadata *metadata.Store
+	// Controller is nil on a node that is only a broker, and Cluster on any other.
 	Controller *controller.Controller
+	Cluster    Cluster
 	Replicas   *replica.Manager
 	Groups     *group.Service
 	// CheckConfig refuses settings of this broker that it could not put in force; nil refuses none.
@@ -75,11 +77,13 @@ func New(d Deps) *Handler {
 	h := &Handler{deps: d}
 	h.sessions = newFetchSessionCache(d.Config().Int("max.incremental.fetch.session.cache.slots"), d.Now)
 	h.routes = h.table()
-	if d.Authorizer != nil {
-		for key, r := range h.routes {
+	for key, r := range h.routes {
+		if d.Cluster != nil && forwardedWhole(key) {
+			r.serve = h.forward
+		} else if d.Authorizer != nil {
 			r.serve = r.rights.around(h, r.serve)
-			h.routes[key] = r
 		}
+		h.routes[key] = r
 	}
 	return h
 }

@@ -1,6 +1,9 @@
 package metadata
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // Delta is what lies between two images, in the order in which the records came. A topic that was deleted and
 // created again under the same name is in both lists: the deletion comes first.
@@ -47,7 +50,7 @@ func (t *touched) between(before, after *Image) *Delta {
 	}
 	for _, key := range t.partitions {
 		old, now := before.Topics.ByID(key.topic), after.Topics.ByID(key.topic)
-		if topics[key] || old == nil || now == nil {
+		if topics[key] || old == nil || now == nil || int(key.partition) >= len(now.Partitions) { // the last: made in an aborted transaction
 			continue
 		}
 		topics[key] = true
@@ -63,4 +66,16 @@ func (t *touched) between(before, after *Image) *Delta {
 		configs[r] = true
 	}
 	return d
+}
+
+// everything names all that an image holds, for a change of which no records tell.
+func (t *touched) everything(i *Image) {
+	t.features, t.brokers, t.addressQuotas = true, true, true
+	t.configs = slices.AppendSeq(t.configs, i.ConfigResources())
+	for topic := range i.Topics.All() {
+		t.topics = append(t.topics, topic.ID)
+		for n := range topic.Partitions {
+			t.partitions = append(t.partitions, partitionKey{topic.ID, int32(n)})
+		}
+	}
 }

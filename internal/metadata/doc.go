@@ -6,7 +6,9 @@
 // The directory __cluster_metadata-0 with everything in it: the log, quorum-state, snapshots; and Format, which
 // makes a directory as Kafka's storage tool does. The log's files themselves belong to package storage.
 //
-// The process is the only voter of the controller quorum, so that there is nothing to elect and nothing to wait
+// A Follower keeps a copy of the log of Apache Kafka's controllers, and folds what they have committed.
+//
+// With Open the process is the only voter of the controller quorum, so that there is nothing to elect and nothing to wait
 // for but the disk: each Open begins a new leader epoch, each Append is committed when it is synced. There is no
 // replication in here. NO_OP records, which Kafka writes every 500 ms, are not written: they let followers notice
 // a dead leader and advance their high watermark, and there are none; they would keep an idle disk awake.
@@ -30,9 +32,10 @@
 //   - META-5: the image of a snapshot and the records behind it equals the image of all records; equal images
 //     give equal snapshots.
 //   - META-6: a file under a snapshot's name is complete.
-//   - META-7: a directory whose controller quorum has other voters is not written to, except by TakeOver, which is there
+//   - META-7: a directory whose controller quorum has other voters gets no records of this node, except by TakeOver, which is there
 //     to end that.
 //   - META-8: no record carries an epoch that quorum-state has not on disk.
+//   - META-9: a Follower folds only records below the leader's high watermark, and never truncates what it has folded.
 //
 // # Concurrency
 //

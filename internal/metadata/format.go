@@ -22,7 +22,7 @@ import (
 // of Kafka's own sample configurations.
 const DefaultControllerListener = "CONTROLLER"
 
-// FormatOptions says how to format the directories of a new single-node cluster.
+// FormatOptions says how to format the directories of a new node.
 type FormatOptions struct {
 	// Dirs are all log directories of the node; MetadataDir, one of them, will hold the metadata log: the
 	// first one if empty.
@@ -33,6 +33,8 @@ type FormatOptions struct {
 	// ClusterID is any non-empty text; "": a random id.
 	ClusterID string
 	NodeID    int32
+	// BrokerOnly writes meta.properties alone: the metadata will come from the cluster's controllers.
+	BrokerOnly bool
 	// Controller is where an Apache Kafka that is started on the directories finds its controller. Name "" is
 	// DefaultControllerListener. The security protocol is not recorded.
 	Controller Endpoint
@@ -131,6 +133,9 @@ func (o *FormatOptions) levels() map[string]int16 {
 }
 
 func (o *FormatOptions) writeBootstrap(fsys vfs.FS, directory record.UUID) error {
+	if o.BrokerOnly {
+		return nil
+	}
 	dir := logDirOf(o.MetadataDir)
 	if err := fsys.MkdirAll(dir, 0o755); err != nil {
 		return err

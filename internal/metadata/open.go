@@ -71,12 +71,7 @@ func (l *loading) openLog() (err error) {
 	if l.cut != nil {
 		s.o.Logger.Warn("the end of the metadata log is torn and is cut off", "file", l.cut.File, "position", l.cut.Position, "bytes", l.cut.SizeInBytes, "offset", l.cut.Offset)
 	}
-	s.log, err = storage.Open(storage.Options{
-		FS: s.o.FS, Handles: s.o.Handles, Dir: s.dir,
-		TopicPartition: record.TopicPartition{Topic: TopicName}, TopicID: record.MetadataTopicUUID,
-		Config: s.o.logConfig(), Now: s.o.Now, Delay: s.o.Delay, OnFailure: s.o.OnFailure, Observe: s.o.Observe,
-	})
-	if err != nil {
+	if err := s.openLog(); err != nil {
 		return err
 	}
 	end := s.log.LogEndOffset()
@@ -97,4 +92,13 @@ func (l *loading) removeLeftovers() error {
 		}
 	}
 	return nil
+}
+
+func (s *Store) openLog() (err error) {
+	s.log, err = storage.Open(storage.Options{
+		FS: s.o.FS, Handles: s.o.Handles, Dir: s.dir,
+		TopicPartition: record.TopicPartition{Topic: TopicName}, TopicID: record.MetadataTopicUUID,
+		Config: s.o.logConfig(), Now: s.o.Now, Delay: s.o.Delay, OnFailure: s.o.OnFailure, Observe: s.o.Observe,
+	})
+	return err
 }

@@ -29,27 +29,35 @@ type snapshot struct {
 	records         iter.Seq[stored.Message]
 }
 
-// write makes the snapshot file durable under its name (META-6): a .part file is written, synced, renamed.
 func (s *snapshot) write(fsys vfs.FS, dir string, now func() time.Time, random io.Reader) (sizeBytes int64, err error) {
+	w := snapshotWriter{epoch: s.id.Epoch, now: now}
+	err = s.id.create(fsys, dir, random, func(f vfs.File) error {
+		w.file = f
+		return w.all(s)
+	})
+	return w.position, err
+}
+
+// create makes the snapshot file durable under its name (META-6): a .part file is filled, synced, renamed.
+func (id snapshotID) create(fsys vfs.FS, dir string, random io.Reader, fill func(vfs.File) error) error {
 	var unique [8]byte
 	if _, err := io.ReadFull(random, unique[:]); err != nil {
-		return 0, fmt.Errorf("random source: %w", err)
+		return fmt.Errorf("random source: %w", err)
 	}
-	part := filepath.Join(dir, fmt.Sprintf("%s-%d%s", s.id, binary.BigEndian.Uint64(unique[:])>>1, partSuffix))
+	part := filepath.Join(dir, fmt.Sprintf("%s-%d%s", id, binary.BigEndian.Uint64(unique[:])>>1, partSuffix))
 	f, err := fsys.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, snapshotMode)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	w := snapshotWriter{file: f, epoch: s.id.Epoch, now: now}
-	if err = w.all(s); err == nil {
+	if err = fill(f); err == nil {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
-		if err = fsys.Rename(part, filepath.Join(dir, s.id.String()+layout.CheckpointSuffix)); err == nil {
-			return w.position, fsys.SyncDir(dir)
+		if err = fsys.Rename(part, filepath.Join(dir, id.String()+layout.CheckpointSuffix)); err == nil {
+			return fsys.SyncDir(dir)
 		}
 	}
-	return 0, errors.Join(err, fsys.Remove(part))
+	return errors.Join(err, fsys.Remove(part))
 }
 
 // snapshotWriter appends batches to a file. Offsets count from 0 through the file.

@@ -82,3 +82,12 @@ func (t Topics) without(topic *Topic, e *edit) Topics {
 	t.byID = t.byID.without(topic.ID, e)
 	return t
 }
+
+// Partition returns a partition by its topic's name, nil when there is none.
+func (t Topics) Partition(tp record.TopicPartition) *Partition {
+	topic := t.ByName(tp.Topic)
+	if topic == nil || tp.Partition < 0 || int(tp.Partition) >= len(topic.Partitions) {
+		return nil
+	}
+	return topic.Partitions[tp.Partition]
+}

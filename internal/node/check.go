@@ -23,7 +23,7 @@ func Check(ctx context.Context, o Options) error {
 			return err // there are no keys to try yet
 		}
 	}
-	return n.run(ctx, n.authorize, n.openDoors, n.warnOfDoors, n.guardConsole, n.checkACLs)
+	return n.run(ctx, n.authorize, n.openDoors, n.warnOfDoors, n.guardConsole, n.checkACLs, n.checkWays)
 }
 
 // checkACLs leaves what else is wrong with the directory to the start.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/coord"
@@ -25,11 +26,11 @@ type coordinatorObserver struct{ n *Node }
 func (o coordinatorObserver) Elected(p *replica.Partition) {
 	switch tp := p.TopicPartition(); tp.Topic {
 	case group.OffsetsTopic:
-		o.n.groups.Elected(tp.Partition, p)
+		o.n.groups.Elected(tp.Partition, replica.Term{Partition: p})
 	case txn.TransactionsTopic:
-		o.n.txns.Elected(tp.Partition, p)
+		o.n.txns.Elected(tp.Partition, replica.Term{Partition: p})
 	case sharestate.StateTopic:
-		o.n.shareState.Elected(tp.Partition, p)
+		o.n.shareState.Elected(tp.Partition, replica.Term{Partition: p})
 	}
 }
 
@@ -42,6 +43,18 @@ func (o coordinatorObserver) Resigned(tp record.TopicPartition) {
 		o.n.txns.Resigned(tp.Partition)
 	case sharestate.StateTopic:
 		o.n.shareState.Resigned(tp.Partition)
+	}
+}
+
+// advanced tells a coordinator that followers have taken its records.
+func (n *Node) advanced(tp record.TopicPartition) {
+	switch tp.Topic {
+	case group.OffsetsTopic:
+		n.groups.Advanced(tp.Partition)
+	case txn.TransactionsTopic:
+		n.txns.Advanced(tp.Partition)
+	case sharestate.StateTopic:
+		n.shareState.Advanced(tp.Partition)
 	}
 }
 
@@ -115,19 +128,17 @@ func (n *Node) createInternalTopic(name string, partitions int32, rf int16, conf
 	if rf == 0 {
 		rf = int16(n.current().Int("default.replication.factor"))
 	}
-	_, err := n.ctl.CreateTopic(name, partitions, rf, configs)
-	return err
+	return n.createTopic(name, partitions, rf, configs)
 }
 
 // createOffsetsTopic makes the topic that groups keep their state in, with the settings that Kafka gives it.
 func (n *Node) createOffsetsTopic() error {
 	l := n.current()
-	_, err := n.ctl.CreateTopic(group.OffsetsTopic, int32(l.Int("offsets.topic.num.partitions")), int16(l.Int("offsets.topic.replication.factor")), map[string]string{
+	return n.createTopic(group.OffsetsTopic, int32(l.Int("offsets.topic.num.partitions")), int16(l.Int("offsets.topic.replication.factor")), map[string]string{
 		"cleanup.policy":   "compact",
 		"compression.type": "producer",
 		"segment.bytes":    strconv.Itoa(l.Int("offsets.topic.segment.bytes")),
 	})
-	return err
 }
 
 // startCoordinators makes the coordinators of groups, transactions and share state. Groups and transactions need each
@@ -139,7 +150,7 @@ func (n *Node) startCoordinators() {
 		ConsumerConfig: func(id string) group.ConsumerConfig { return consumerConfig(n.current(), n.store.Image(), id) },
 		StreamsConfig:  func(id string) group.StreamsConfig { return streamsConfig(n.current(), n.store.Image(), id) },
 		ShareConfig:    func(id string) group.ShareConfig { return shareConfig(n.current(), n.store.Image(), id) },
-		Persister:      n.shareState, HighWatermark: n.highWatermark,
+		Persister:      n.persister(), HighWatermark: n.highWatermark,
 		Metadata: n.store.Image, CreateInternalTopic: n.createInternalTopic, Guarded: n.authorizer != nil,
 		CreateOffsetsTopic: n.createOffsetsTopic, AppendError: coordinatorError, Now: n.now, Logger: n.room("group"),
 		CommitTimeout: n.current().Duration("offsets.commit.timeout.ms"), LoadBufferBytes: n.current().Int("offsets.load.buffer.size"),
@@ -151,12 +162,16 @@ func (n *Node) startCoordinators() {
 		},
 	})
 	n.undos = append(n.undos, n.groups.Close)
+	allocate, brokers := n.ctl.AllocateProducerIDs, coord.Brokers(nil)
+	if n.member != nil {
+		allocate, brokers = n.member.AllocateProducerIDs, n.brokers
+	}
 	n.txns = txn.NewService(txn.Options{
 		Config: func() txn.Settings { return txnSettings(n.current(), n.store.Image()) },
 		Topic:  func() (txn.Topic, bool) { return transactionsTopic(n.store.Image()) }, CreateTopic: n.createTransactionsTopic,
-		Exists: func(tp record.TopicPartition) bool { return exists(n.store.Image(), tp) }, Append: n.appendMarker,
+		Exists: func(tp record.TopicPartition) bool { return n.store.Image().Topics.Partition(tp) != nil }, Append: n.appendMarker,
 		OffsetsTopic: group.OffsetsTopic, AppendToGroups: n.groups.WriteMarker, OffsetsPartition: n.offsetsPartition,
-		NextProducerID:  txn.NewProducerIDs(n.ctl.AllocateProducerIDs).Next,
+		NextProducerID: txn.NewProducerIDs(allocate).Next, Brokers: brokers,
 		LoadBufferBytes: n.current().Int("transaction.state.log.load.buffer.size"), AppendError: coordinatorError, Now: n.now, Logger: n.room("txn"),
 	})
 	n.undos = append(n.undos, n.txns.Close)
@@ -168,8 +183,16 @@ func (n *Node) appendMarker(tp record.TopicPartition, marker []byte, o storage.A
 	if err != nil {
 		return err
 	}
-	_, err = p.Append(marker, o)
-	return err
+	began := time.Now()
+	return p.AppendMarker(marker, o, func(news <-chan struct{}) bool {
+		select {
+		case <-news:
+			return true
+		case <-n.member.Done():
+		case <-time.After(n.current().Duration("request.timeout.ms") - time.Since(began)):
+		}
+		return false
+	})
 }
 
 func (n *Node) offsetsPartition(ctx context.Context, id string) (record.TopicPartition, error) {
@@ -201,12 +224,11 @@ func txnSettings(l config.Layers, i *metadata.Image) txn.Settings {
 // createTransactionsTopic makes the topic that transactions keep their state in, with the settings that Kafka gives it.
 func (n *Node) createTransactionsTopic() error {
 	l := n.current()
-	_, err := n.ctl.CreateTopic(txn.TransactionsTopic, int32(l.Int("transaction.state.log.num.partitions")), int16(l.Int("transaction.state.log.replication.factor")), map[string]string{
+	return n.createTopic(txn.TransactionsTopic, int32(l.Int("transaction.state.log.num.partitions")), int16(l.Int("transaction.state.log.replication.factor")), map[string]string{
 		"cleanup.policy":                 "compact",
 		"compression.type":               "uncompressed",
 		"min.insync.replicas":            strconv.Itoa(l.Int("transaction.state.log.min.isr")),
 		"segment.bytes":                  strconv.Itoa(l.Int("transaction.state.log.segment.bytes")),
 		"unclean.leader.election.enable": "false",
 	})
-	return err
 }

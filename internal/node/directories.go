@@ -5,8 +5,9 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/metadata"
@@ -44,6 +45,7 @@ func (n *Node) openDirectories(context.Context) error {
 		ReserveBytes:           func() int64 { return l.Int64("samsa.log.dir.reserve.bytes") },
 		SpaceCheckInterval:     spaceCheckInterval,
 		BallastBytes:           ballast,
+		Cordoned:               n.cordoned,
 		OnRoom:                 n.roomAgain,
 		MoveThreads:            moveThreads(l),
 		MoveBytesPerSecond:     n.moveRate,
@@ -67,15 +69,12 @@ func (n *Node) openDirectories(context.Context) error {
 // formatted ones is left to be refused: it may be a disk that was not mounted.
 func (n *Node) formatIfEmpty(dirs []string, metadataDir string, node int32) error {
 	for _, d := range dirs {
-		entries, err := n.fs.ReadDir(d)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("log directory %s: %w", d, err)
+		if empty, err := n.isEmpty(d); !empty {
+			return err
 		}
-		for _, e := range entries {
-			if e.Name() != "lost+found" {
-				return nil
-			}
-		}
+	}
+	if n.isMember() {
+		return fmt.Errorf("%s: %w", strings.Join(dirs, ", "), ErrNotJoined)
 	}
 	id, err := record.NewUUID(rand.Reader)
 	if err != nil {
@@ -107,6 +106,14 @@ func (n *Node) cleaner() func() cleaner.Settings {
 			Backoff:             l.Duration("log.cleaner.backoff.ms"),
 		}
 	}
+}
+
+// cordoned tells whether a directory is to get no new partitions (KIP-1066).
+func (n *Node) cordoned(dir string) bool {
+	if !n.isMember() || n.epoch.Load() < 0 {
+		return false
+	}
+	return slices.ContainsFunc(n.current().List("cordoned.log.dirs"), func(d string) bool { return d == "*" || filepath.Clean(d) == filepath.Clean(dir) })
 }
 
 // moveThreads is how many logs are moved between directories at a time; 0: as many as there are directories.

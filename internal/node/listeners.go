@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -23,8 +24,13 @@ func (n *Node) bind(ctx context.Context) error {
 		return err
 	}
 	var lc net.ListenConfig
-	for _, d := range n.doors {
+	before := n.bound
+	n.bound, n.listeners = nil, nil
+	for i, d := range n.doors {
 		e := d.Endpoint
+		if before != nil {
+			e.Port = int32(before[i].Addr().(*net.TCPAddr).Port)
+		}
 		l, err := lc.Listen(ctx, "tcp", net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
 		if err != nil {
 			return fmt.Errorf("listener %s: %w", e, err)
@@ -34,6 +40,15 @@ func (n *Node) bind(ctx context.Context) error {
 		n.listeners = append(n.listeners, advertised(ls, d, l))
 	}
 	return nil
+}
+
+// unbind closes the listeners until the next bind, which takes the same ports. Clients are refused meanwhile, and so turn to
+// other brokers at once.
+func (n *Node) unbind(context.Context) (err error) {
+	for _, l := range n.bound {
+		err = errors.Join(err, l.Close())
+	}
+	return err
 }
 
 // advertised is a listener as clients see it; where the system chose the port, that port.
@@ -57,14 +72,17 @@ func advertised(ls config.Listeners, bind door, l net.Listener) *wire.Listener {
 func (n *Node) serve(context.Context) error {
 	l := n.current()
 	n.quotas = newLedger(l)
-	h := handler.New(handler.Deps{
+	deps := handler.Deps{
 		Config: n.current, CheckConfig: n.checkKeys, Metadata: n.store, Controller: n.ctl, Replicas: n.replicas, Groups: n.groups, LogDirs: n.dirs,
 		Transactions: n.txns, CreateOffsetsTopic: n.createOffsetsTopic, CreateTransactionsTopic: n.createTransactionsTopic,
 		Share: n.share, ShareState: n.shareState, CreateShareStateTopic: n.createShareStateTopic, Authorizer: n.authorizer,
 		Logger: n.room("handler"), Levels: &n.levels, NodeID: n.nodeID(), ReadOnly: n.readOnly, Quotas: n.quotas,
-	})
+	}
+	if n.member != nil {
+		deps.Cluster = n.member
+	}
 	n.server = wire.NewServer(wire.Options{
-		Handler: h, Logger: n.room("wire"), Limits: n.limits(l), Gone: n.clientGone, Observe: n.requestObserver(),
+		Handler: handler.New(deps), Logger: n.room("wire"), Limits: n.limits(l), Gone: n.clientGone, Observe: n.requestObserver(),
 		Send: wire.Send{KernelTLS: l.Bool("samsa.tls.kernel")},
 	})
 	n.limitConnections()

@@ -16,13 +16,25 @@ import (
 
 // openMetadata replays the cluster's metadata and begins a new leader epoch in it.
 func (n *Node) openMetadata(context.Context) error {
+	o, err := n.metadataOptions()
+	if err != nil {
+		return err
+	}
+	if n.store, err = metadata.Open(o); err != nil {
+		return largerCluster(err)
+	}
+	n.undos = append(n.undos, func() { _ = n.store.Close() })
+	return nil
+}
+
+func (n *Node) metadataOptions() (metadata.Options, error) {
 	meta := n.dirs.Meta()
 	l := n.layers(nil)
 	if meta.NodeID != l.NodeID {
-		return fmt.Errorf("the log directories belong to node %d, the configuration says node.id=%d", meta.NodeID, l.NodeID)
+		return metadata.Options{}, fmt.Errorf("the log directories belong to node %d, the configuration says node.id=%d", meta.NodeID, l.NodeID)
 	}
 	fsys := n.dirs.MetadataFS()
-	store, err := metadata.Open(metadata.Options{
+	return metadata.Options{
 		FS: fsys, Dir: n.metadataDir(), Handles: vfs.NewHandles(fsys, metadataFiles), NodeID: l.NodeID, ClusterID: meta.ClusterID, DirectoryID: meta.DirectoryID,
 		ControllerEndpoint: n.controllerAddress(),
 		MinInsyncReplicas:  strconv.Itoa(l.Int("min.insync.replicas")),
@@ -40,13 +52,7 @@ func (n *Node) openMetadata(context.Context) error {
 		OnFailure: func(err error) {
 			n.fail(fmt.Errorf("the metadata log can no longer be written: %w", err))
 		},
-	})
-	if err != nil {
-		return largerCluster(err)
-	}
-	n.store = store
-	n.undos = append(n.undos, func() { _ = store.Close() })
-	return nil
+	}, nil
 }
 
 // control makes the controller, which decides on the metadata.
@@ -59,23 +65,29 @@ func (n *Node) control(context.Context) error {
 
 // register makes this node known to the cluster and gives it the leadership of its partitions.
 func (n *Node) register(context.Context) error {
-	incarnation, err := record.NewUUID(rand.Reader)
+	self, err := n.registration()
 	if err != nil {
 		return err
 	}
-	r := controller.Registration{IncarnationID: incarnation, LogDirs: n.dirs.DirIDs(), Features: n.features()}
+	epoch, err := n.ctl.Register(controller.Registration{IncarnationID: self.IncarnationID, LogDirs: self.LogDirs, Features: self.Features, Rack: self.Rack, Endpoints: self.Endpoints})
+	if err != nil {
+		return err
+	}
+	n.epoch.Store(epoch)
+	return nil
+}
+
+// registration is what the node tells the controller of itself.
+func (n *Node) registration() (metadata.Broker, error) {
+	incarnation, err := record.NewUUID(rand.Reader)
+	r := metadata.Broker{IncarnationID: incarnation, LogDirs: n.dirs.DirIDs(), Features: n.features()}
 	if rack := n.layers(nil).String("broker.rack"); rack != "" {
 		r.Rack = &rack
 	}
 	for i, l := range n.listeners {
 		r.Endpoints = append(r.Endpoints, metadata.Endpoint{Name: l.Name, Host: l.AdvertisedHost, Port: uint16(l.AdvertisedPort), SecurityProtocol: n.doors[i].ProtocolID()})
 	}
-	epoch, err := n.ctl.Register(r)
-	if err != nil {
-		return err
-	}
-	n.epoch.Store(epoch)
-	return nil
+	return r, err
 }
 
 func (n *Node) controllerConfig() controller.Config {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/samsalog/samsa/inspect/scrub"
 	"github.com/samsalog/samsa/internal/acl"
+	"github.com/samsalog/samsa/internal/cluster"
 	"github.com/samsalog/samsa/internal/config"
 	"github.com/samsalog/samsa/internal/console"
 	"github.com/samsalog/samsa/internal/controller"
@@ -52,9 +53,14 @@ type Node struct {
 	// authorizer is nil without authorizer.class.name.
 	authorizer *acl.Authorizer
 
-	// The controller role.
 	store *metadata.Store
-	ctl   *controller.Controller
+
+	// A node has either the controller role, or the rest of these as a member of a cluster.
+	ctl      *controller.Controller
+	follower *metadata.Follower
+	observer *cluster.Observer
+	member   *cluster.Member
+	brokers  *cluster.Brokers
 
 	// The broker role.
 	replicas   *replica.Manager
@@ -87,9 +93,13 @@ type Node struct {
 
 type step func(context.Context) error
 
-// steps are a start, in order (NODE-1). Every node has both roles today.
+// steps are a start, in order (NODE-1).
 func (n *Node) steps() []step {
 	anyRole := []step{n.authorize, n.openDoors, n.guardConsole, n.openConsole, n.openOverlay, n.convert, n.openDirectories}
+	if n.isMember() {
+		return append(anyRole, n.follow, n.bind, n.unbind, n.join, n.whileHeld(n.loadLogs, n.alterDoors, n.warnOfDoors, n.reach, n.host),
+			n.bind, n.unfence, n.whileHeld(n.serve))
+	}
 	asController := []step{n.openMetadata, n.control}
 	asBroker := []step{n.loadLogs, n.alterDoors, n.warnOfDoors, n.bind, n.register, n.host, n.serve, n.sweepTokens}
 	return slices.Concat(anyRole, asController, asBroker)
@@ -125,6 +135,7 @@ func newNode(o Options) (*Node, []config.Warning, error) {
 func (n *Node) run(ctx context.Context, steps ...step) error {
 	for _, step := range steps {
 		if err := cmp.Or(step(ctx), ctx.Err()); err != nil {
+			n.disown()
 			for _, undo := range slices.Backward(n.undos) {
 				undo()
 			}

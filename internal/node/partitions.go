@@ -19,7 +19,7 @@ func (n *Node) host(context.Context) error {
 	n.replicas = replica.New(replica.Options{
 		NodeID: n.nodeID(), Dirs: n.dirs, Logger: n.room("replica"),
 		Config: func(overrides map[string]string) storage.Config { return n.current().TopicConfig(overrides) },
-		Assign: func(_ context.Context, placed []replica.Placement) error { return assign(n.ctl, placed) },
+		Assign: n.assign, Cluster: n.replication(),
 	})
 	n.undos = append(n.undos, n.replicas.Close)
 	n.startCoordinators()
@@ -53,10 +53,13 @@ func (n *Node) loadLogs(ctx context.Context) error {
 	})
 }
 
-// highWatermark is that of a partition; false if it is not led here, or cannot be read.
+// highWatermark is that of a partition; false if its leader does not tell.
 func (n *Node) highWatermark(tp record.TopicPartition) (record.Offset, bool) {
 	p, err := n.replicas.Partition(tp.Topic, tp.Partition)
 	if err != nil || p.CheckLeads() != nil {
+		if n.member != nil {
+			return n.brokers.HighWatermark(tp)
+		}
 		return 0, false
 	}
 	log := p.Log()
@@ -66,18 +69,16 @@ func (n *Node) highWatermark(tp record.TopicPartition) (record.Offset, bool) {
 	return log.HighWatermark(), true
 }
 
-func exists(i *metadata.Image, tp record.TopicPartition) bool {
-	t := i.Topics.ByName(tp.Topic)
-	return t != nil && tp.Partition >= 0 && int(tp.Partition) < len(t.Partitions)
-}
-
 // assign records in the metadata which directories new replicas were placed in.
-func assign(c *controller.Controller, placed []replica.Placement) error {
+func (n *Node) assign(ctx context.Context, placed []replica.Placement) error {
+	if n.member != nil {
+		return n.member.AssignDirectories(ctx, placed)
+	}
 	out := make([]controller.Placement, len(placed))
 	for i, p := range placed {
 		out[i] = controller.Placement(p)
 	}
-	return c.AssignDirectories(out)
+	return n.ctl.AssignDirectories(out)
 }
 
 // producerExpiry is how long an idle producer is remembered on a partition.
@@ -111,7 +112,14 @@ func hosts(node int32, t *metadata.Topic, tp record.TopicPartition) bool {
 
 // CreateTopic makes a topic unless it exists.
 func (n *Node) CreateTopic(name string, partitions int32, configs map[string]string) error {
-	_, err := n.ctl.CreateTopic(name, partitions, 1, configs)
+	return n.createTopic(name, partitions, 1, configs)
+}
+
+func (n *Node) createTopic(name string, partitions int32, replicas int16, configs map[string]string) error {
+	if n.member != nil {
+		return n.member.CreateTopic(name, partitions, replicas, configs)
+	}
+	_, err := n.ctl.CreateTopic(name, partitions, replicas, configs)
 	return err
 }
 
@@ -121,5 +129,9 @@ func (n *Node) Expire(ctx context.Context) error {
 	if n.stopping.Load() {
 		return nil
 	}
-	return errors.Join(n.txns.Expire(ctx), n.groups.Expire(), n.dirs.Retain(), n.ctl.RemoveExpiredTokens())
+	err := errors.Join(n.txns.Expire(ctx), n.groups.Expire(), n.dirs.Retain())
+	if n.ctl != nil {
+		err = errors.Join(err, n.ctl.RemoveExpiredTokens())
+	}
+	return err
 }

@@ -80,6 +80,9 @@ func Secure(ctx context.Context, o Options, s Securing) (*secured.Dir, error) {
 
 // securedHost is the name that clients are told. It refuses settings that would leave keys or rights unused.
 func (n *Node) securedHost() (string, error) {
+	if n.isMember() {
+		return "", errors.New("with process.roles=broker, users and rights are the cluster's: set the listeners up as those of its other brokers")
+	}
 	machine, err := os.Hostname()
 	if err != nil {
 		machine = "localhost"

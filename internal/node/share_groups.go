@@ -33,6 +33,14 @@ func (n *Node) startShareState() {
 	n.undos = append(n.undos, n.shareState.Close)
 }
 
+// persister reaches the share coordinators.
+func (n *Node) persister() sharegroup.Persister {
+	if n.member != nil {
+		return sharestate.Router{Here: n.shareState, Brokers: n.brokers}
+	}
+	return n.shareState
+}
+
 // deleteShareRecords raises the log start of a partition of the state topic.
 func (n *Node) deleteShareRecords(partition int32, before record.Offset) error {
 	p, err := n.replicas.Partition(sharestate.StateTopic, partition)
@@ -63,14 +71,13 @@ func shareStateTopic(i *metadata.Image) (sharestate.Topic, bool) {
 // createShareStateTopic makes the topic that share groups keep their state in, with the settings that Kafka gives it.
 func (n *Node) createShareStateTopic() error {
 	l := n.current()
-	_, err := n.ctl.CreateTopic(sharestate.StateTopic, int32(l.Int("share.coordinator.state.topic.num.partitions")), int16(l.Int("share.coordinator.state.topic.replication.factor")), map[string]string{
+	return n.createTopic(sharestate.StateTopic, int32(l.Int("share.coordinator.state.topic.num.partitions")), int16(l.Int("share.coordinator.state.topic.replication.factor")), map[string]string{
 		"cleanup.policy":      "delete",
 		"compression.type":    "producer",
 		"min.insync.replicas": strconv.Itoa(l.Int("share.coordinator.state.topic.min.isr")),
 		"retention.ms":        "-1",
 		"segment.bytes":       strconv.Itoa(l.Int("share.coordinator.state.topic.segment.bytes")),
 	})
-	return err
 }
 
 // shareObserver tells the share coordinator of topics that are no more.
@@ -92,7 +99,7 @@ func (o shareObserver) Publish(d *metadata.Delta, _ *metadata.Image) {
 func (n *Node) startShareLeader() {
 	n.letters = n.deadLetters()
 	n.share = sharegroup.NewManager(sharegroup.Options{
-		Persister: n.shareState, DeadLetters: n.letters,
+		Persister: n.persister(), DeadLetters: n.letters,
 		Settings:    func(id string) sharegroup.Settings { return shareSettings(n.current(), n.store.Image(), id) },
 		MaxSessions: n.current().Int("group.share.max.share.sessions"), Now: n.now, Logger: n.room("share"),
 	})
@@ -118,7 +125,7 @@ const deadLettersVersion = 2
 
 // deadLetters makes the writer of dead-letter queues.
 func (n *Node) deadLetters() *deadletter.Writer {
-	return deadletter.NewWriter(deadletter.Options{
+	o := deadletter.Options{
 		Queue: func(group string) deadletter.Queue {
 			l, own := n.current(), n.store.Image().Config(metadata.ConfigResource{Type: metadata.GroupResource, Name: group})
 			return deadletter.Queue{
@@ -135,11 +142,13 @@ func (n *Node) deadLetters() *deadletter.Writer {
 				return deadletter.Topic{}, false
 			}
 			own := i.Config(metadata.ConfigResource{Type: metadata.TopicResource, Name: name})
-			return deadletter.Topic{Partitions: int32(len(t.Partitions)), Enabled: n.current().TopicBool("errors.deadletterqueue.group.enable", own)}, true
+			return deadletter.Topic{
+				Partitions: int32(len(t.Partitions)), Enabled: n.current().TopicBool("errors.deadletterqueue.group.enable", own),
+				MaxBatchBytes: n.current().TopicConfig(own).MaxMessageBytes,
+			}, true
 		},
 		Create: func(name string) error {
-			_, err := n.ctl.CreateTopic(name, -1, -1, deadletter.CreatedConfigs())
-			return err
+			return n.createTopic(name, -1, -1, deadletter.CreatedConfigs())
 		},
 		Partition: func(topic string, partition int32) (*replica.Partition, error) {
 			if n.readOnly {
@@ -148,7 +157,11 @@ func (n *Node) deadLetters() *deadletter.Writer {
 			return n.replicas.Partition(topic, partition)
 		},
 		Now: n.now, Logger: n.room("share"),
-	})
+	}
+	if n.member != nil {
+		o.Produce = n.brokers.Produce
+	}
+	return deadletter.NewWriter(o)
 }
 
 // clientGone ends what belongs to a connection.

@@ -6,12 +6,14 @@ import (
 	"time"
 )
 
-// Shutdown stops the broker cleanly: no new connections, requests in hand are answered while ctx lasts, transactions whose
+// Shutdown stops the broker cleanly: a member of a cluster hands its partitions over, then
+// no new connections, requests in hand are answered while ctx lasts, transactions whose
 // end is decided get their markers, then logs are closed so that the next start trusts them. It returns what could not
 // be written.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.stop.Do(func() {
 		n.stopping.Store(true)
+		n.leave(ctx)
 		err := n.server.Shutdown(ctx)
 		n.serving.Wait()
 		if n.scrub != nil {
@@ -24,7 +26,10 @@ func (n *Node) Shutdown(ctx context.Context) error {
 		n.shareState.Close()
 		n.groups.Close()
 		n.replicas.Close()
-		n.stopErr = errors.Join(err, n.ctl.Shutdown(), n.dirs.Close(), n.store.Close())
+		if n.ctl != nil {
+			err = errors.Join(err, n.ctl.Shutdown())
+		}
+		n.stopErr = errors.Join(err, n.dirs.Close(), n.store.Close())
 		if n.release != nil {
 			n.stopErr = errors.Join(n.stopErr, n.release())
 		}

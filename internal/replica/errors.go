@@ -16,6 +16,12 @@ var (
 	ErrUnknownLeaderEpoch = errors.New("the client's leader epoch is newer than the partition's")
 	// ErrNotEnoughReplicas means that acks=all was asked for while too few replicas are in sync.
 	ErrNotEnoughReplicas = errors.New("fewer in-sync replicas than min.insync.replicas")
+	// ErrNotEnoughReplicasAfterAppend means that they became too few while a record waited; it may still be committed.
+	ErrNotEnoughReplicasAfterAppend = errors.New("written, but to fewer in-sync replicas than min.insync.replicas")
+	// ErrTimedOut means that the followers took longer than the caller would wait.
+	ErrTimedOut = errors.New("the followers did not answer in time")
+	// ErrOffsetNotAvailable means that a new leader's high watermark may still be behind that of the last (KIP-207).
+	ErrOffsetNotAvailable = errors.New("the high watermark has not reached the start of the leader's epoch")
 	// ErrPolicy means that the topic's cleanup.policy forbids what was asked.
 	ErrPolicy = errors.New("the topic's cleanup.policy has no delete")
 )

@@ -1,8 +1,10 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
@@ -21,6 +23,14 @@ type Read struct {
 	LastFetchedEpoch   record.LeaderEpoch
 	// Replica is the id of a fetching replica; negative for consumers.
 	Replica int32
+	// ReplicaEpoch is that replica's broker epoch, ReplicaLogStart the start of its log. Received is when its request came,
+	// zero if the request has been read for before.
+	ReplicaEpoch    int64
+	ReplicaLogStart record.Offset
+	Received        time.Time
+	// AnyReplica: a consumer that a follower may answer; Rack is where it is (KIP-392).
+	AnyReplica bool
+	Rack       string
 }
 
 // Fetched is what a read found. When Diverging is set there are no records: the client's log has left ours
@@ -28,11 +38,13 @@ type Read struct {
 type Fetched struct {
 	storage.ReadInfo
 	Diverging *epoch.Entry
+	// Nearer is the replica that the consumer should ask instead; there are no records then.
+	Nearer *int32
 }
 
 // Fetch reads one partition. The region of the result must be released.
 func (p *Partition) Fetch(r Read) (Fetched, error) {
-	log, role, err := p.leading()
+	log, role, err := p.reading(r.AnyReplica)
 	if err != nil {
 		return Fetched{}, err
 	}
@@ -54,7 +66,35 @@ func (p *Partition) Fetch(r Read) (Fetched, error) {
 			return Fetched{ReadInfo: offsetsOnly(log), Diverging: diverging}, nil
 		}
 	}
-	info, err := log.Read(r.Offset, r.Isolation, r.MaxBytes, r.AtLeastOne)
+	if r.Replica >= 0 && p.cluster != nil {
+		return p.feed(&r, role)
+	}
+	if nearer := p.nearest(r.Rack, r.Offset); nearer != nil {
+		return Fetched{ReadInfo: offsetsOnly(log), Nearer: nearer}, nil
+	}
+	return p.read(&r)
+}
+
+// feed answers a follower. Its offset counts first, so that the answer has the high watermark which that brings about.
+func (p *Partition) feed(r *Read, role *role) (Fetched, error) {
+	end := p.log.LogEndOffset()
+	if !r.Received.IsZero() && r.Offset >= p.log.LogStartOffset() && r.Offset <= end && p.acknowledge(r, role.epoch, end) {
+		p.advance(record.NoOffset, unknownBytes)
+	}
+	if p.countSent(0) > 0 && !slices.Contains(role.isr, r.Replica) {
+		r.MaxBytes, r.AtLeastOne = 0, false
+	}
+	got, err := p.read(r)
+	if p.LeaderEpoch() != role.epoch { // what was read may be another leader's
+		got.Region.Release()
+		return Fetched{}, ErrFencedLeaderEpoch
+	}
+	p.countSent(got.Region.Length)
+	return got, err
+}
+
+func (p *Partition) read(r *Read) (Fetched, error) {
+	info, err := p.log.Read(r.Offset, r.Isolation, r.MaxBytes, r.AtLeastOne)
 	info.Region.Yield() // a reply has one for each partition, and its client may never take it
 	return Fetched{ReadInfo: info}, err
 }
@@ -109,19 +149,23 @@ const (
 var errUnsupportedTimestamp = errors.New("no such special timestamp")
 
 // ListOffset answers one ListOffsets question. An offset of -1 with no error means "no such record".
-func (p *Partition) ListOffset(ts int64, iso storage.Isolation, current record.LeaderEpoch) (storage.TimestampOffset, error) {
+func (p *Partition) ListOffset(ts int64, iso storage.Isolation, current record.LeaderEpoch, anyReplica bool) (storage.TimestampOffset, error) {
 	none := storage.TimestampOffset{Timestamp: record.NoTimestamp, Offset: record.NoOffset, LeaderEpoch: record.NoLeaderEpoch}
-	log, role, err := p.leading()
+	log, role, err := p.reading(anyReplica)
 	if err != nil {
 		return none, err
 	}
 	if err := role.checkEpoch(current); err != nil {
 		return none, err
 	}
+	var behind error
+	if role.leads && iso != storage.LogEnd && log.HighWatermark() < role.start {
+		behind = ErrOffsetNotAvailable
+	}
 	bound := p.Bound(iso)
 	switch ts {
 	case LatestTimestamp:
-		return storage.TimestampOffset{Timestamp: record.NoTimestamp, Offset: bound, LeaderEpoch: role.epoch}, nil
+		return storage.TimestampOffset{Timestamp: record.NoTimestamp, Offset: bound, LeaderEpoch: role.epoch}, behind
 	case EarliestTimestamp, EarliestLocalTimestamp:
 		return earliest(log), nil
 	case LatestTieredTimestamp, EarliestPendingTimestamp:
@@ -138,7 +182,7 @@ func (p *Partition) ListOffset(ts int64, iso storage.Isolation, current record.L
 		return none, errUnsupportedTimestamp
 	}
 	if err != nil || !ok || found.Offset >= bound {
-		return none, err
+		return none, cmp.Or(err, behind)
 	}
 	return found, nil
 }

@@ -21,7 +21,9 @@ type Options struct {
 	// Assign records the directories that new replicas were placed in. It is called from a goroutine of
 	// the manager's own, since the metadata store is busy while it publishes.
 	Assign func(ctx context.Context, placed []Placement) error
-	Logger *slog.Logger
+	// Cluster is nil on a single node.
+	Cluster *Cluster
+	Logger  *slog.Logger
 }
 
 // Placement is a replica and the directory that holds it.
@@ -51,6 +53,7 @@ type Manager struct {
 	// dirIDs are the ids of the log directories by path.
 	dirIDs    map[string]record.UUID
 	observers []Observer
+	cluster   *replication // nil on a single node
 	placed    chan []Placement
 	stop      context.CancelFunc
 	stopped   sync.WaitGroup
@@ -70,6 +73,9 @@ func New(o Options) *Manager {
 		m.dirIDs[d.Path] = d.ID
 	}
 	m.stopped.Go(func() { m.recordPlacements(ctx) })
+	if o.Cluster != nil {
+		m.replicate(ctx)
+	}
 	return m
 }
 
@@ -85,7 +91,7 @@ func (m *Manager) Start(i *metadata.Image) {
 	m.started = true
 }
 
-// Close stops the manager's goroutine. The logs belong to the directories' owner.
+// Close stops the manager's goroutines. The logs belong to the directories' owner.
 func (m *Manager) Close() {
 	m.stop()
 	m.stopped.Wait()

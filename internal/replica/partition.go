@@ -21,17 +21,16 @@ type Partition struct {
 	// role is replaced as a whole by each metadata change.
 	role  atomic.Pointer[role]
 	watch watchList
-	// advance orders the movements of the high watermark (REP-2).
-	advance sync.Mutex
-}
+	// turn is held exclusively while the role changes or a follower writes, and shared by a leader's writes (REP-7).
+	turn sync.RWMutex
+	lead leadership
 
-// role is what the image says of the partition, as this node sees it.
-type role struct {
-	leads    bool
-	leader   int32
-	epoch    record.LeaderEpoch
-	replicas []int32
-	isr      []int32
+	// cluster is nil on a single node, and what follows unused.
+	cluster *replication
+	fetcher *fetcher
+	// lag is how many committed offsets a follower lacked at its last fetch.
+	lag                                    atomic.Int64
+	throttledAsLeader, throttledAsFollower atomic.Bool
 }
 
 // TopicPartition names the partition.
@@ -55,24 +54,6 @@ func (p *Partition) Leader() (int32, record.LeaderEpoch) {
 // Leads reports whether this node leads the partition and its directory works.
 func (p *Partition) Leads() bool { return p.log != nil && p.role.Load().leads }
 
-// become takes over what the image says. A new leader records its epoch before the role is published (REP-4).
-func (p *Partition) become(node int32, m *metadata.Partition) error {
-	r := &role{leads: m.Leader == node, leader: m.Leader, epoch: m.LeaderEpoch, replicas: m.Replicas, isr: m.ISR}
-	old := p.role.Load()
-	var err error
-	if r.leads && p.log != nil && (old == nil || old.epoch != r.epoch || !old.leads) {
-		err = p.log.AssignLeaderEpoch(r.epoch)
-	}
-	p.role.Store(r)
-	if r.leads && p.log != nil && len(r.isr) == 1 {
-		p.advanceHighWatermark(p.log.LogEndOffset())
-	}
-	if old != nil && (old.epoch != r.epoch || old.leads != r.leads) {
-		p.watch.changed()
-	}
-	return err
-}
-
 // leading returns the log for an operation that only the leader serves.
 func (p *Partition) leading() (*storage.Log, *role, error) {
 	r := p.role.Load()
@@ -83,6 +64,21 @@ func (p *Partition) leading() (*storage.Log, *role, error) {
 		return nil, r, ErrNotLeader
 	}
 	return p.log, r, nil
+}
+
+// reading is leading for an operation that a follower serves too, if anyReplica.
+func (p *Partition) reading(anyReplica bool) (*storage.Log, *role, error) {
+	log, r, err := p.leading()
+	if err == ErrNotLeader && anyReplica && p.cluster != nil && !r.retired {
+		return p.log, r, nil
+	}
+	return log, r, err
+}
+
+// CheckReadable tells why this node does not serve the partition even as a follower; nil if it does.
+func (p *Partition) CheckReadable() error {
+	_, _, err := p.reading(true)
+	return err
 }
 
 // CheckLeads tells why this node does not serve the partition as its leader; nil if it does.
@@ -107,14 +103,17 @@ func (r *role) checkEpoch(client record.LeaderEpoch) error {
 // o.LeaderEpoch is filled in here. When it returns, the records are below the high watermark if this node
 // is the only in-sync replica.
 func (p *Partition) Append(batch []byte, o storage.AppendOptions) (storage.AppendInfo, error) {
-	log, r, err := p.leading()
+	return p.append(batch, o, record.NoLeaderEpoch)
+}
+
+func (p *Partition) append(batch []byte, o storage.AppendOptions, epoch record.LeaderEpoch) (storage.AppendInfo, error) {
+	sole, err := record.ParseSole(batch)
 	if err != nil {
 		return storage.AppendInfo{}, err
 	}
-	o.LeaderEpoch = r.epoch
-	info, err := log.Append(batch, o)
+	info, err := p.write(&storage.Incoming{Sole: sole}, o, epoch)
 	if err == nil {
-		p.publish(info)
+		_, err = p.Settle(info)
 	}
 	return info, err
 }
@@ -128,15 +127,29 @@ func (p *Partition) Check(in *storage.Incoming) {
 
 // Write gives a batch its place in the log. Readers see it after Settle.
 func (p *Partition) Write(in *storage.Incoming, o storage.AppendOptions) (storage.AppendInfo, error) {
+	return p.write(in, o, record.NoLeaderEpoch)
+}
+
+// write insists on a leader epoch that is not negative.
+func (p *Partition) write(in *storage.Incoming, o storage.AppendOptions, epoch record.LeaderEpoch) (storage.AppendInfo, error) {
+	p.turn.RLock()
+	defer p.turn.RUnlock()
 	log, r, err := p.leading()
+	if err == nil && r.checkEpoch(epoch) != nil {
+		err = ErrNotLeader
+	}
 	if err != nil {
 		return storage.AppendInfo{}, err
 	}
 	o.LeaderEpoch = r.epoch
-	return log.Write(in, o)
+	info, err := log.Write(in, o)
+	if err == nil && p.replicated(r) {
+		p.watch.appended(int64(info.SizeInBytes))
+	}
+	return info, err
 }
 
-// Settle returns when what was written may be acknowledged, and reports whether it had to wait for that.
+// Settle returns when what was written may be acknowledged with acks=1, and reports whether it had to wait for that.
 func (p *Partition) Settle(info storage.AppendInfo) (waited bool, err error) {
 	if waited, err = p.log.Settle(info); err == nil {
 		p.publish(info)
@@ -144,36 +157,23 @@ func (p *Partition) Settle(info storage.AppendInfo) (waited bool, err error) {
 	return waited, err
 }
 
-// publish lets readers see a batch if this node is the only in-sync replica.
+// publish lets readers see a batch as soon as the in-sync followers have it.
 func (p *Partition) publish(info storage.AppendInfo) {
-	if len(p.role.Load().isr) != 1 {
-		return
-	}
 	to := p.log.LogEndOffset()
 	if to > info.LastOffset+1 && p.log.Config().FlushMessages == 1 {
 		to = max(info.LastOffset+1, p.log.SyncedOffset()) // those after it still wait for the disk
 	}
-	p.watch.advanced(int64(info.SizeInBytes), p.advanceHighWatermark(to))
-}
-
-// advanceHighWatermark moves the high watermark up to an offset, which the only replica in
-// sync may do, and reports whether the last stable offset moved with it.
-func (p *Partition) advanceHighWatermark(to record.Offset) (stableMoved bool) {
-	p.advance.Lock()
-	defer p.advance.Unlock()
-	before := p.log.LastStableOffset()
-	p.log.SetHighWatermark(to)
-	return p.log.LastStableOffset() != before
+	p.advance(to, int64(info.SizeInBytes))
 }
 
 // CheckInSync tells whether acks=all may be promised: at least min.insync.replicas are in sync, of as many
 // as the topic has (Partition.scala effectiveMinIsr).
 func (p *Partition) CheckInSync() error {
-	log, r, err := p.leading()
+	_, r, err := p.leading()
 	if err != nil {
 		return err
 	}
-	if len(r.isr) < min(log.Config().MinInsyncReplicas, len(r.replicas)) {
+	if p.underMinISR(r) {
 		return ErrNotEnoughReplicas
 	}
 	return nil
@@ -198,6 +198,9 @@ func (p *Partition) DeleteRecords(offset record.Offset) (record.Offset, error) {
 	}
 	if err := log.DeleteRecords(offset); err != nil {
 		return record.NoOffset, err
+	}
+	if p.cluster != nil {
+		p.watch.changed() // followers hear of it at once
 	}
 	return log.LogStartOffset(), nil
 }

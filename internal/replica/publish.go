@@ -39,6 +39,9 @@ type opening struct {
 // host makes or extends the entries of topics with all partitions that have a replica here. Logs that are missing are
 // created together, which costs far less than one after the other.
 func (m *Manager) host(i *metadata.Image, topics []*metadata.Topic) []Placement {
+	if len(topics) == 0 {
+		return nil
+	}
 	var opened []opening
 	var missing []logdir.New
 	entries := make([]hosted, len(topics))
@@ -49,7 +52,11 @@ func (m *Manager) host(i *metadata.Image, topics []*metadata.Topic) []Placement 
 		}
 		config := m.config(i, t.Name)
 		for n, mp := range t.Partitions {
-			if mp == nil || next[n] != nil || !isHostedOn(m.o.NodeID, mp) {
+			if mp == nil || next[n] != nil && !next[n].role.Load().retired {
+				continue
+			}
+			if !isHostedOn(m.o.NodeID, mp) {
+				next[n] = nil
 				continue
 			}
 			h := m.find(t, int32(n), mp, config)
@@ -57,9 +64,13 @@ func (m *Manager) host(i *metadata.Image, topics []*metadata.Topic) []Placement 
 				h.missing = len(missing)
 				missing = append(missing, logdir.New{TopicPartition: h.p.tp, TopicID: t.ID, Config: config, DirID: h.assigned})
 			}
+			if old := next[n]; old != nil {
+				h.p.lead.proposal = old.lead.proposal // it may still come true
+			}
 			next[n] = h.p
 			opened = append(opened, h)
 		}
+		m.markThrottled(i, t.Name, next)
 		entries[at] = next
 	}
 	created := m.o.Dirs.CreateAll(missing)
@@ -132,24 +143,17 @@ func (m *Manager) Moved(tp record.TopicPartition, image func() *metadata.Image) 
 		return
 	}
 	p, err := m.ByID(t.ID, tp.Partition)
-	if err != nil || p.log == m.o.Dirs.Log(tp) {
+	if err != nil || p.log == m.o.Dirs.Log(tp) || !isHostedOn(m.o.NodeID, t.Partitions[tp.Partition]) {
 		return
 	}
-	old, _ := m.topics.Load(t.ID)
-	next := slices.Clone(*old.(*hosted))
-	next[tp.Partition] = nil // host makes it anew
-	m.topics.Store(t.ID, &next)
-	for _, o := range m.observers {
-		o.Resigned(tp)
-	}
+	p.retire(p.Leader())
+	m.resigned(tp)
 	m.enqueue(m.host(i, []*metadata.Topic{t}))
-	p.role.Store(&role{leader: -1, epoch: p.LeaderEpoch()})
-	p.watch.changed()
 }
 
 // find looks for the log of a replica.
 func (m *Manager) find(t *metadata.Topic, n int32, mp *metadata.Partition, config storage.Config) opening {
-	p := &Partition{tp: record.TopicPartition{Topic: t.Name, Partition: n}, topicID: t.ID}
+	p := &Partition{tp: record.TopicPartition{Topic: t.Name, Partition: n}, topicID: t.ID, cluster: m.cluster}
 	h := opening{p: p, mp: mp, assigned: m.assignedDir(mp), missing: -1}
 	p.log = m.o.Dirs.Log(p.tp)
 	switch {
@@ -200,7 +204,7 @@ func (m *Manager) assignedDir(mp *metadata.Partition) record.UUID {
 // mayBeOffline reports whether a replica without a log may live in a directory that is not there (REP-1).
 func (m *Manager) mayBeOffline(assigned record.UUID) bool {
 	online := m.o.Dirs.DirIDs()
-	if slices.Contains(online, assigned) {
+	if isNew := m.cluster != nil && m.started && assigned.IsZero(); isNew || slices.Contains(online, assigned) {
 		return false
 	}
 	return len(online) < len(m.dirIDs)
@@ -221,49 +225,66 @@ func (m *Manager) drop(t *metadata.Topic) {
 		return
 	}
 	for _, p := range *old.(*hosted) {
-		if p == nil {
-			continue
+		if p != nil {
+			p.retire(-1, p.LeaderEpoch())
+			m.discard(p)
 		}
-		for _, o := range m.observers {
-			o.Resigned(p.tp)
+	}
+}
+
+// discard gives the log of a retired replica up for deletion.
+func (m *Manager) discard(p *Partition) {
+	m.resigned(p.tp)
+	if p.log != nil || errors.Is(p.err, storage.ErrShortage) {
+		if err := m.o.Dirs.Delete(p.tp); err != nil {
+			m.o.Logger.Error("cannot delete a partition's directory", "partition", p.tp, "err", err)
 		}
-		if p.log != nil || errors.Is(p.err, storage.ErrShortage) {
-			if err := m.o.Dirs.Delete(p.tp); err != nil {
-				m.o.Logger.Error("cannot delete a partition's directory", "partition", p.tp, "err", err)
-			}
-		}
-		p.role.Store(&role{leader: -1, epoch: p.LeaderEpoch()})
-		p.watch.changed()
 	}
 }
 
 // changePartitions follows new partitions, leaders and replica lists of topics that exist.
 func (m *Manager) changePartitions(d *metadata.Delta, i *metadata.Image) []Placement {
-	var placed []Placement
+	var reshaped []*metadata.Topic // those with replicas that come or go
+	seen := map[*metadata.Topic]bool{}
 	for _, c := range d.ChangedPartitions {
 		t := i.Topics.ByName(c.Topic)
 		if t == nil || int(c.Partition) >= len(t.Partitions) {
 			continue
 		}
-		p, err := m.ByID(t.ID, c.Partition)
-		if err != nil {
-			placed = append(placed, m.host(i, []*metadata.Topic{t})...)
+		mp := t.Partitions[c.Partition]
+		switch p, err := m.ByID(t.ID, c.Partition); {
+		case err != nil:
+		case isHostedOn(m.o.NodeID, mp):
+			m.changeRole(p, mp)
 			continue
+		default:
+			p.retire(mp.Leader, mp.LeaderEpoch)
+			m.discard(p)
 		}
-		led, epoch := p.Leads(), p.LeaderEpoch()
-		if err := p.become(m.o.NodeID, t.Partitions[c.Partition]); err != nil {
-			m.o.Logger.Error("cannot record the leader epoch", "partition", p.tp, "err", err)
-		}
-		switch leads := p.Leads(); {
-		case leads && (!led || epoch != p.LeaderEpoch()):
-			m.elected(p)
-		case led && !leads:
-			for _, o := range m.observers {
-				o.Resigned(p.tp)
-			}
+		if !seen[t] {
+			seen[t], reshaped = true, append(reshaped, t)
 		}
 	}
-	return placed
+	return m.host(i, reshaped)
+}
+
+func (m *Manager) changeRole(p *Partition, mp *metadata.Partition) {
+	led, epoch := p.Leads(), p.LeaderEpoch()
+	if err := p.become(m.o.NodeID, mp); err != nil {
+		m.o.Logger.Error("cannot record the leader epoch", "partition", p.tp, "err", err)
+	}
+	switch leads := p.Leads(); {
+	case leads && (!led || epoch != p.LeaderEpoch()):
+		m.elected(p)
+	case led && !leads:
+		m.resigned(p.tp)
+	}
+}
+
+func (m *Manager) resigned(tp record.TopicPartition) {
+	for _, o := range m.observers {
+		o.Resigned(tp)
+	}
 }
 
 func (m *Manager) elected(p *Partition) {
@@ -274,17 +295,21 @@ func (m *Manager) elected(p *Partition) {
 
 // changeConfigs hands new settings to the logs; a change of the broker's defaults concerns all of them.
 func (m *Manager) changeConfigs(d *metadata.Delta, i *metadata.Image) {
+	all := false
 	for _, c := range d.ChangedConfigs {
-		switch c.Type {
-		case metadata.TopicResource:
+		if all = all || c.Type == metadata.BrokerResource; c.Type == metadata.TopicResource {
 			m.changeConfig(i, c.Name)
-		case metadata.BrokerResource:
-			m.All(func(p *Partition) {
-				if p.log != nil {
-					p.log.SetConfig(m.config(i, p.tp.Topic))
-				}
-			})
-			return
+		}
+	}
+	if !all {
+		return
+	}
+	for t := range i.Topics.All() {
+		m.changeConfig(i, t.Name)
+	}
+	if c := m.cluster; c != nil {
+		if next := c.Settings(); c.settings.Swap(&next).Fetchers != next.Fetchers {
+			m.All((*Partition).follow)
 		}
 	}
 }
@@ -298,6 +323,7 @@ func (m *Manager) changeConfig(i *metadata.Image, topic string) {
 	if !ok {
 		return
 	}
+	m.markThrottled(i, topic, *t.(*hosted))
 	c := m.config(i, topic)
 	for _, p := range *t.(*hosted) {
 		if p != nil && p.log != nil {

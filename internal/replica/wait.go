@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/samsalog/samsa/storage"
 )
@@ -17,6 +18,8 @@ type Wait struct {
 	once sync.Once
 	done chan struct{}
 	in   []membership
+	// linger ends the wait of a follower that has only a watermark to learn.
+	linger atomic.Pointer[time.Timer]
 }
 
 type membership struct {
@@ -46,10 +49,23 @@ func (w *Wait) Stop() {
 		m.list.remove(m.elem)
 	}
 	w.in = nil
+	if t := w.linger.Load(); t != nil {
+		t.Stop()
+	}
 }
 
 // Wake ends the wait for a reason of the reader's own. It may be called more than once and from anywhere.
 func (w *Wait) Wake() { w.finish() }
+
+// watermarkLinger is how long a new watermark waits for records to travel with. Sent at once, it would double the fetches.
+const watermarkLinger = 5 * time.Millisecond
+
+// WakeSoon is Wake for a follower that is to learn a watermark.
+func (w *Wait) WakeSoon() {
+	if w.linger.Load() == nil {
+		w.linger.Store(time.AfterFunc(watermarkLinger, w.finish))
+	}
+}
 
 func (w *Wait) finish() { w.once.Do(func() { close(w.done) }) }
 
@@ -81,25 +97,42 @@ func (l *watchList) remove(e *list.Element) {
 // read_committed readers may see more too. How many bytes a moved last stable offset uncovers is not
 // known, so their readers look for themselves.
 func (l *watchList) advanced(bytes int64, stableMoved bool) {
+	l.each(func(w *Wait) {
+		if w.iso == storage.TxnCommitted && stableMoved || w.iso != storage.TxnCommitted && w.need.Add(-bytes) <= 0 {
+			w.finish()
+		}
+	})
+}
+
+// appended and committed are the two halves of advanced where there are followers, which read up to the log end.
+func (l *watchList) appended(bytes int64) {
+	l.each(func(w *Wait) {
+		if w.iso == storage.LogEnd && w.need.Add(-bytes) <= 0 {
+			w.finish()
+		}
+	})
+}
+
+func (l *watchList) committed(stableMoved bool) {
+	l.each(func(w *Wait) {
+		if w.iso == storage.LogEnd {
+			w.WakeSoon()
+		} else if w.iso == storage.HighWatermark || stableMoved {
+			w.finish()
+		}
+	})
+}
+
+func (l *watchList) each(f func(*Wait)) {
 	if l.n.Load() == 0 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for e := l.mu.waits.Front(); e != nil; e = e.Next() {
-		w := e.Value.(*Wait)
-		switch {
-		case w.iso == storage.TxnCommitted && stableMoved, w.iso != storage.TxnCommitted && w.need.Add(-bytes) <= 0:
-			w.finish()
-		}
+		f(e.Value.(*Wait))
 	}
 }
 
 // changed finishes all waits.
-func (l *watchList) changed() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for e := l.mu.waits.Front(); e != nil; e = e.Next() {
-		e.Value.(*Wait).finish()
-	}
-}
+func (l *watchList) changed() { l.each((*Wait).finish) }

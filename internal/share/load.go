@@ -1,6 +1,8 @@
 package share
 
 import (
+	"errors"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/samsalog/samsa/internal/replica"
@@ -60,9 +62,12 @@ func (p *partition) reset() (record.Offset, error) {
 	case byDuration:
 		ts = max(0, p.m.o.Now().Add(-back).UnixMilli())
 	}
-	found, err := p.leader.ListOffset(ts, storage.HighWatermark, record.NoLeaderEpoch)
+	found, err := p.leader.ListOffset(ts, storage.HighWatermark, record.NoLeaderEpoch, false)
 	if err == nil && found.Offset < 0 { // nothing is as young as that
-		found, err = p.leader.ListOffset(replica.LatestTimestamp, storage.HighWatermark, record.NoLeaderEpoch)
+		found, err = p.leader.ListOffset(replica.LatestTimestamp, storage.HighWatermark, record.NoLeaderEpoch, false)
+	}
+	if errors.Is(err, replica.ErrOffsetNotAvailable) {
+		err = errFenced // a code for which share consumers ask again
 	}
 	return found.Offset, err
 }

@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/producer"
@@ -26,8 +29,11 @@ type ending struct {
 // The pause before partitions that have not taken their marker are tried again, and how long it grows.
 const (
 	markerRetryMin = 20 * time.Millisecond
-	markerRetryMax = 5 * time.Second
+	markerRetryMax = 250 * time.Millisecond
 )
+
+// markerPatience is when missing markers are worth a warning.
+const markerPatience = 5 * time.Second
 
 // end writes the markers in the background and then tells the shard.
 func (s *Service) end(x ending) {
@@ -42,15 +48,14 @@ func (s *Service) end(x ending) {
 // when the shard has ended before.
 func (s *Service) writeMarkers(x ending) bool {
 	left := slices.Clone(x.partitions)
-	told := false
+	told, began := false, time.Now()
 	for pause := markerRetryMin; ; pause = min(2*pause, markerRetryMax) {
 		failed := left[:0]
 		var last error
-		for _, tp := range left {
-			err := s.writeMarker(tp, x.marker)
-			switch {
+		for i, err := range s.spread(x.life, left, x.marker) {
+			switch tp := left[i]; {
 			case err == nil:
-			case errors.Is(err, producer.ErrInvalidProducerEpoch):
+			case errors.Is(err, producer.ErrInvalidProducerEpoch), errors.Is(err, kerr.InvalidProducerEpoch):
 				s.o.Logger.Warn("a partition has heard of a newer producer epoch than that of the transaction being ended; it gets no marker",
 					"transactional_id", x.id, "partition", tp, "err", err)
 			case !s.o.Exists(tp):
@@ -70,12 +75,12 @@ func (s *Service) writeMarkers(x ending) bool {
 			s.env.counters.withoutMarkers.Add(1)
 			defer s.env.counters.withoutMarkers.Add(-1)
 		}
-		if pause >= markerRetryMax && !told {
+		if time.Since(began) >= markerPatience && !told {
 			told = true
 			s.o.Logger.Warn("partitions do not take the end of a transaction, they are tried again until they do", "transactional_id", x.id,
 				"partitions", left, "err", last)
 		}
-		if !pausedFor(x.life, pause) {
+		if !peer.Pause(x.life, pause) {
 			return false
 		}
 	}
@@ -99,20 +104,8 @@ func (s *Service) writeMarker(tp record.TopicPartition, m coord.Marker) (err err
 func (s *Service) report(x ending) {
 	for {
 		err := s.runtime.Submit(x.shard, coord.Op[*machine]{Patient: true, Run: func(m *machine) coord.Result { return m.complete(x) }})
-		if !errors.Is(err, coord.ErrNotAvailable) || !pausedFor(x.life, markerRetryMin) {
+		if !errors.Is(err, coord.ErrNotAvailable) || !peer.Pause(x.life, markerRetryMin) {
 			return
 		}
-	}
-}
-
-// pausedFor waits; false when life has ended before.
-func pausedFor(life context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-life.Done():
-		return false
 	}
 }

@@ -31,7 +31,9 @@ type Options struct {
 	CreateTopic func() error
 	// Exists tells whether the metadata has a partition.
 	Exists func(record.TopicPartition) bool
-	// Append appends a marker to a partition that this node leads.
+	// Brokers is nil on a single node.
+	Brokers coord.Brokers
+	// Append appends a marker to a partition that this node leads, and returns when it is committed.
 	Append func(tp record.TopicPartition, marker []byte, o storage.AppendOptions) error
 	// OffsetsTopic is the topic whose markers go to AppendToGroups instead, by its partition.
 	OffsetsTopic   string

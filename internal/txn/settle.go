@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/coord"
+	"github.com/samsalog/samsa/internal/peer"
 )
 
 // settlePause is how long Settle waits before it looks again.
@@ -18,7 +19,7 @@ func (s *Service) Settle(ctx context.Context) bool {
 		if s.deciding() == 0 {
 			return true
 		}
-		pausedFor(ctx, settlePause)
+		peer.Pause(ctx, settlePause)
 	}
 	return false
 }

@@ -27,7 +27,9 @@ func (s *Service) Verify(ctx context.Context, v Verification) []int16 {
 		id: v.TransactionalID, identity: identity{v.ProducerID, v.ProducerEpoch}, partitions: v.Partitions, version: txnVersionBumps,
 	}
 	settings := s.env.settings()
-	switch {
+	switch broker, elsewhere := s.coordinatorElsewhere(v.TransactionalID); {
+	case elsewhere && (v.Add || settings.VerifyPartitions):
+		return s.env.counters.verified(s.verifyAt(ctx, broker, v, settings.AddRetryMax))
 	case v.Add:
 		return s.env.counters.verified(repeat(s.addPatiently(ctx, q, settings.AddRetryMax), len(v.Partitions)))
 	case !settings.VerifyPartitions:

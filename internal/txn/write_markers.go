@@ -16,39 +16,37 @@ import (
 func (s *Service) WriteMarkers(req *kmsg.WriteTxnMarkersRequest, codeOf func(error) int16) *kmsg.WriteTxnMarkersResponse {
 	r := kmsg.NewPtrWriteTxnMarkersResponse()
 	r.Version = req.Version
-	for i := range req.Markers {
-		r.Markers = append(r.Markers, s.writeRequested(&req.Markers[i], codeOf))
+	var writes []func()
+	for _, in := range req.Markers {
+		out := kmsg.WriteTxnMarkersResponseMarker{ProducerID: in.ProducerID}
+		m := coord.Marker{
+			ProducerID: record.ProducerID(in.ProducerID), ProducerEpoch: record.ProducerEpoch(in.ProducerEpoch), Commit: in.Committed,
+			CoordinatorEpoch: in.CoordinatorEpoch, TxnVersion: int16(in.TransactionVersion),
+		}
+		for _, t := range in.Topics {
+			answers := make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition, len(t.Partitions))
+			for i, p := range t.Partitions {
+				answers[i].Partition = p
+				writes = append(writes, func() {
+					answers[i].ErrorCode = s.writeRequested(record.TopicPartition{Topic: t.Topic, Partition: p}, m, codeOf)
+				})
+			}
+			out.Topics = append(out.Topics, kmsg.WriteTxnMarkersResponseMarkerTopic{Topic: t.Topic, Partitions: answers})
+		}
+		r.Markers = append(r.Markers, out)
 	}
+	s.each(len(writes), func(i int) { writes[i]() })
 	return r
 }
 
-func (s *Service) writeRequested(in *kmsg.WriteTxnMarkersRequestMarker, codeOf func(error) int16) kmsg.WriteTxnMarkersResponseMarker {
-	out := kmsg.NewWriteTxnMarkersResponseMarker()
-	out.ProducerID = in.ProducerID
-	m := coord.Marker{
-		ProducerID: record.ProducerID(in.ProducerID), ProducerEpoch: record.ProducerEpoch(in.ProducerEpoch), Commit: in.Committed,
-		CoordinatorEpoch: in.CoordinatorEpoch, TxnVersion: int16(in.TransactionVersion),
+func (s *Service) writeRequested(tp record.TopicPartition, m coord.Marker, codeOf func(error) int16) int16 {
+	switch {
+	case !s.o.Exists(tp):
+		return kerr.UnknownTopicOrPartition.Code
+	case tp.Topic == s.o.OffsetsTopic:
+		return groupsCode(s.writeMarker(tp, m))
 	}
-	for _, t := range in.Topics {
-		x := kmsg.NewWriteTxnMarkersResponseMarkerTopic()
-		x.Topic = t.Topic
-		for _, p := range t.Partitions {
-			tp := record.TopicPartition{Topic: t.Topic, Partition: p}
-			q := kmsg.NewWriteTxnMarkersResponseMarkerTopicPartition()
-			q.Partition = p
-			switch {
-			case !s.o.Exists(tp):
-				q.ErrorCode = kerr.UnknownTopicOrPartition.Code
-			case t.Topic == s.o.OffsetsTopic:
-				q.ErrorCode = groupsCode(s.writeMarker(tp, m))
-			default:
-				q.ErrorCode = codeOf(s.writeMarker(tp, m))
-			}
-			x.Partitions = append(x.Partitions, q)
-		}
-		out.Topics = append(out.Topics, x)
-	}
-	return out
+	return codeOf(s.writeMarker(tp, m))
 }
 
 // groupsCode is the code of a marker that the group coordinator has not written. Whatever ails it, the sender is to try

@@ -95,7 +95,13 @@ func (m *Manager) DirIDs() []record.UUID {
 func (m *Manager) PreviousBrokerEpoch() int64 {
 	epoch := checkpoint.UnknownBrokerEpoch
 	for _, d := range m.dirs {
-		epoch = max(epoch, d.brokerEpoch)
+		if d.metadataOnly {
+			continue
+		}
+		if d.brokerEpoch < 0 || epoch >= 0 && d.brokerEpoch != epoch {
+			return checkpoint.UnknownBrokerEpoch // one directory may have lost its tail
+		}
+		epoch = d.brokerEpoch
 	}
 	return epoch
 }

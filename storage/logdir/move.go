@@ -207,7 +207,7 @@ func (mv *move) copyChunk(buf *[]byte) (int, error) {
 	if _, err := info.Region.File.ReadAt(b, info.Region.Offset); err != nil {
 		return 0, err
 	}
-	_, err = mv.to.log.Append(b, storage.AppendOptions{Origin: storage.Replication})
+	_, err = mv.to.log.Append(b, storage.AppendOptions{Origin: storage.Replication, LeaderEpoch: record.NoLeaderEpoch})
 	return n, err
 }
 

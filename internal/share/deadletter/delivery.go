@@ -6,7 +6,6 @@ import (
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/share/window"
 	"github.com/samsalog/samsa/record"
-	"github.com/samsalog/samsa/storage"
 )
 
 // delivery is one Deliver on its way. Letters are cut and taken out as their records are done.
@@ -26,7 +25,7 @@ func (d *delivery) attempt(ctx context.Context) error {
 	}
 	var originals *reader
 	if q.Copy {
-		originals = &reader{source: d.source, most: queue.Log().Config().MaxMessageBytes}
+		originals = &reader{source: d.source, most: queue.maxBatchBytes}
 		defer originals.close()
 	}
 	alone := int64(0) // so many records are written in batches of their own
@@ -34,9 +33,9 @@ func (d *delivery) attempt(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		b := d.fill(queue.Log().Config().MaxMessageBytes, alone > 0, originals)
+		b := d.fill(queue.maxBatchBytes, alone > 0, originals)
 		n := int64(b.Count())
-		err := d.append(queue, b.Build())
+		err := d.append(ctx, queue, b.Build())
 		switch {
 		case err == nil:
 			d.w.counters.written.Add(n)
@@ -55,9 +54,9 @@ func (d *delivery) attempt(ctx context.Context) error {
 	return nil
 }
 
-func (d *delivery) append(queue *replica.Partition, b record.Batch) error {
+func (d *delivery) append(ctx context.Context, queue *target, b record.Batch) error {
 	d.w.counters.requests.Add(1)
-	_, err := queue.Append(b, storage.AppendOptions{Origin: storage.Client})
+	err := queue.write(ctx, b)
 	if err != nil {
 		d.w.counters.failed.Add(1)
 	}

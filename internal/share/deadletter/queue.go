@@ -1,11 +1,15 @@
 package deadletter
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/samsalog/samsa/internal/replica"
+	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
 
@@ -26,6 +30,8 @@ type Topic struct {
 	Partitions int32
 	// Enabled is errors.deadletterqueue.group.enable.
 	Enabled bool
+	// MaxBatchBytes is max.message.bytes; it is needed with Options.Produce.
+	MaxBatchBytes int
 }
 
 // CreatedConfigs are the settings of queues that are created, where they are not the cluster's.
@@ -40,7 +46,7 @@ var ErrQueue = errors.New("the dead-letter queue cannot be used")
 const innerPrefix = "__"
 
 // open finds the queue of a group and the partition of it for a source partition. The order of the checks is Kafka's.
-func (w *Writer) open(group string, source int32) (Queue, *replica.Partition, error) {
+func (w *Writer) open(group string, source int32) (Queue, *target, error) {
 	q := w.o.Queue(group)
 	if q.Topic == "" {
 		return q, nil, fmt.Errorf("%w: the group has none", ErrQueue)
@@ -64,14 +70,34 @@ func (w *Writer) open(group string, source int32) (Queue, *replica.Partition, er
 			return q, nil, fmt.Errorf("topic %s: %w", q.Topic, replica.ErrUnknownPartition)
 		}
 	}
-	p, err := w.o.Partition(q.Topic, source%t.Partitions)
+	to, err := w.target(t, record.TopicPartition{Topic: q.Topic, Partition: source % t.Partitions})
+	if err != nil {
+		return q, nil, fmt.Errorf("topic %s: %w", q.Topic, err)
+	}
+	return q, to, nil
+}
+
+// target is the partition of a queue that letters go to.
+type target struct {
+	maxBatchBytes int
+	write         func(context.Context, record.Batch) error
+}
+
+func (w *Writer) target(t Topic, tp record.TopicPartition) (*target, error) {
+	if w.o.Produce != nil {
+		return &target{t.MaxBatchBytes, func(ctx context.Context, b record.Batch) error { return w.o.Produce(ctx, tp, b) }}, nil
+	}
+	p, err := w.o.Partition(tp.Topic, tp.Partition)
 	if err == nil {
 		err = p.CheckInSync()
 	}
 	if err != nil {
-		return q, nil, fmt.Errorf("topic %s: %w", q.Topic, err)
+		return nil, err
 	}
-	return q, p, nil
+	return &target{p.Log().Config().MaxMessageBytes, func(_ context.Context, b record.Batch) error {
+		_, err := p.Append(b, storage.AppendOptions{Origin: storage.Client})
+		return err
+	}}, nil
 }
 
 // passing reports whether what failed may work later: a leader that is not there yet, a disk without room. Kafka tries
@@ -82,5 +108,5 @@ func passing(err error) bool {
 			return true
 		}
 	}
-	return false
+	return kerr.IsRetriable(err)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/share/window"
+	"github.com/samsalog/samsa/record"
 )
 
 // writers is how many deliveries hold memory at a time (DLQ-3).
@@ -34,6 +35,8 @@ type Options struct {
 	Create func(name string) error
 	// Partition returns the replica of a queue's partition here, or why there is none.
 	Partition func(topic string, partition int32) (*replica.Partition, error)
+	// Produce takes the place of Partition in a cluster: it writes with acks=all to whichever broker leads.
+	Produce func(context.Context, record.TopicPartition, record.Batch) error
 	// Now stamps the letters; default time.Now.
 	Now func() time.Time
 	// Logger is told of letters that cannot be delivered; default: nobody is told.

@@ -1,4 +1,4 @@
-package cli
+package peer
 
 import (
 	"cmp"
@@ -21,11 +21,12 @@ import (
 
 const tokenURL = "sasl.oauthbearer.token.endpoint.url"
 
-var errNoToken = errors.New(tokenURL + " gave no token")
+// ErrNoToken is a login that failed before a broker was asked.
+var ErrNoToken = errors.New(tokenURL + " gave no token")
 
 // bearer logs in with the token in a file, or one got for a client's id and secret (KIP-768). options are those of JAAS.
-func (s clientSettings) bearer(options clientSettings) (sasl.Mechanism, error) {
-	at, err := url.Parse(s.get(tokenURL))
+func (s Settings) bearer(options Settings) (sasl.Mechanism, error) {
+	at, err := url.Parse(s.Get(tokenURL))
 	if err != nil || at.Scheme != "file" && at.Scheme != "https" && at.Scheme != "http" {
 		return nil, errors.New("OAUTHBEARER needs " + tokenURL + ", beginning with https://, http:// or file:")
 	}
@@ -39,18 +40,18 @@ func (s clientSettings) bearer(options clientSettings) (sasl.Mechanism, error) {
 		token, err := s.token(ctx, at, options)
 		if token = strings.TrimSpace(token); err != nil || token == "" {
 			// Only the text is kept, lest it be taken for an error of the way to the broker.
-			return oauth.Auth{}, fmt.Errorf("%w: %s", errNoToken, plainWords(cmp.Or(err, errors.New("it is empty"))))
+			return oauth.Auth{}, fmt.Errorf("%w: %s", ErrNoToken, cmp.Or(err, errors.New("it is empty")).Error())
 		}
 		return oauth.Auth{Token: token, Extensions: extensions}, nil
 	}), nil
 }
 
-func (s clientSettings) token(ctx context.Context, at *url.URL, options clientSettings) (string, error) {
+func (s Settings) token(ctx context.Context, at *url.URL, options Settings) (string, error) {
 	if at.Scheme == "file" {
 		return config.ReadText(cmp.Or(at.Path, at.Opaque))
 	}
 	form := url.Values{"grant_type": {"client_credentials"}}
-	if scope := cmp.Or(s.get("sasl.oauthbearer.scope"), options["scope"]); scope != "" {
+	if scope := cmp.Or(s.Get("sasl.oauthbearer.scope"), options["scope"]); scope != "" {
 		form.Set("scope", scope)
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, at.String(), strings.NewReader(form.Encode()))
@@ -58,8 +59,8 @@ func (s clientSettings) token(ctx context.Context, at *url.URL, options clientSe
 		return "", err
 	}
 	const client = "sasl.oauthbearer.client.credentials.client."
-	id, secret := cmp.Or(s.get(client+"id"), options["clientId"]), cmp.Or(s.get(client+"secret"), options["clientSecret"])
-	if strings.EqualFold(s.get("sasl.oauthbearer.header.urlencode"), "true") {
+	id, secret := cmp.Or(s.Get(client+"id"), options["clientId"]), cmp.Or(s.Get(client+"secret"), options["clientSecret"])
+	if strings.EqualFold(s.Get("sasl.oauthbearer.header.urlencode"), "true") {
 		id, secret = url.QueryEscape(id), url.QueryEscape(secret)
 	}
 	req.SetBasicAuth(id, secret)
@@ -67,8 +68,8 @@ func (s clientSettings) token(ctx context.Context, at *url.URL, options clientSe
 	return askForToken(req, options)
 }
 
-func askForToken(req *http.Request, options clientSettings) (string, error) {
-	trust, err := keys.OpenClient(options.get)
+func askForToken(req *http.Request, options Settings) (string, error) {
+	trust, err := keys.OpenClient(options.Get)
 	if err != nil {
 		return "", err
 	}
