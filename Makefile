@@ -1,7 +1,7 @@
-# Everything needs Go only, but for interop and bench-peers, whose scripts say what else they install, and conformance and bench, which fetch Go
+# Everything needs Go only, but for interop, cluster and bench-peers, whose scripts say what else they install, and conformance and bench, which fetch Go
 # modules. bench uses what bench-peers has brought, and says what it leaves out.
 
-.PHONY: build test vet lint promises docs interop conformance hunt fuzz bench bench-peers bench-compare clean
+.PHONY: build test vet lint promises docs interop conformance cluster hunt fuzz bench bench-peers bench-compare clean
 
 build: ## bin/samsa
 	CGO_ENABLED=0 go build -trimpath -o bin/samsa ./cmd/samsa
@@ -31,6 +31,9 @@ interop: ## other people's clients and tools against Samsa
 
 conformance: ## the test suites of other people's clients against Samsa, about ten minutes
 	scripts/conformance.sh
+
+cluster: ## Samsa's brokers in clusters of Apache Kafka, for hours: PARTS="mixed roll" ROUNDS=50 RATE=200
+	scripts/cluster-checks.sh $(PARTS)
 
 HUNT ?= 1h
 SEED ?= 1

@@ -9,6 +9,7 @@
 #     kafka-go   segmentio's tests; they need localhost:9092 and 9093 to be free
 #     sarama     IBM's functional tests behind toxiproxy; they need localhost:29091 to 29095 and 8474 to be free
 #
+# cluster-checks.sh runs two more, kgo-cluster and sarama-cluster.
 # Needs Go, and the Go module proxy or a filled module cache. Prints "SUITE: N passed, M failed, K skipped" for
 # each. Tests that are known to fail stand in conformance/explained/SUITE, each with its reason; any other failure
 # makes the exit status 1, and so does a suite that does not come to its end. Details in build/conformance/.
@@ -16,6 +17,7 @@ set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(dirname "$here")
 . "$here/conformance/lib.sh"
+. "$here/conformance/clients.sh"
 
 suites=("$@")
 [ ${#suites[@]} -eq 0 ] && suites=(kgo chaos kfake kafka-go sarama)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Other people's clients and tools against Samsa.
 #
-#   scripts/interop.sh [part]…     install tools admin matrix go dump repair undelete takeover swap secure adopt readonly fromlogs kill rolling connect distributed streams streams-groups share; all of them if none is named
+#   scripts/interop.sh [part]…     install tools admin matrix go dump repair undelete takeover swap secure adopt readonly fromlogs kill rolling connect distributed streams streams-groups share cluster; all of them if none is named
 #
 #     install         bring what the other parts need (Debian, Maven, npm); says what it does
 #     tools           Apache Kafka's own command line tools
@@ -24,25 +24,27 @@
 #     streams         Kafka Streams counts exactly once while it and the broker are killed
 #     streams-groups  kafka-streams-groups, all that it can do
 #     share           share groups: Kafka's share consumers and kafka-share-groups; members that are killed; dead letters
+#     cluster         brokers of Kafka and Samsa in one cluster: every fault once and a roll, under load; replicas are compared
 #
 # BROKER=host:port tests another broker instead; parts that need Samsa's own directory are left out then.
 # Needs Go, a JDK 17 or later, Maven, Node 20 or later, and apt-get as root (or what it would install).
-# Prints "PART: N passed, M failed" for each part and for all; details in build/interop/ and its lane1/ and lane2/.
+# Prints "PART: N passed, M failed" for each part and for all; details in build/interop/ and its lane1/ to lane3/.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(dirname "$here")
 . "$here/interop/lib.sh"
 
-# Most parts wait most of the time, for JVMs and for sessions to run out: all of them run in two lanes side by side, each
+# Most parts wait most of the time, for JVMs and for sessions to run out: all of them run in three lanes side by side, each
 # with files of its own, after what both need is there.
 first=(install tools)
 lane1=(admin matrix go dump takeover swap secure kill)
 lane2=(repair undelete adopt readonly fromlogs rolling connect distributed streams streams-groups share)
+lane3=(cluster)
 
 parts=("$@")
 trap stop_all EXIT
 if [ ${#parts[@]} -eq 0 ]; then
-  if [ -n "$given_broker" ]; then parts=("${first[@]}" "${lane1[@]}" "${lane2[@]}"); else run_lanes; exit; fi
+  if [ -n "$given_broker" ]; then parts=("${first[@]}" "${lane1[@]}" "${lane2[@]}" "${lane3[@]}"); else run_lanes; exit; fi
 fi
 
 for part in "${parts[@]}"; do

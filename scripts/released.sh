@@ -18,8 +18,8 @@ case "${1:-}" in
 lint)
   GOBIN=$scratch go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
   "$scratch/golangci-lint" run --new-from-rev "$release" ./...
-  for peer in bench interop; do
-    git diff --quiet "$release" -- "$peer/*.go" || (cd "$peer" && "$scratch/golangci-lint" run --new-from-rev "$release" ./...)
+  for peer in bench interop interop/testdata/crash; do
+    git diff --quiet "$release" -- "$peer/*.go" ":!$peer/testdata" || (cd "$peer" && "$scratch/golangci-lint" run --new-from-rev "$release" ./...)
   done
   ;;
 promises)

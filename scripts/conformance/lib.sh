@@ -33,6 +33,14 @@ broker() {
   return 1
 }
 
+# need_cluster prepares for lay_out, with the jars that cluster-checks.sh has fetched. A suite keeps all processors busy, and
+# no broker is to be fenced for that.
+need_cluster() {
+  jars=${cache%/*}/samsa-interop/kafka-4.4.0 HEAP=${HEAP:-768m}
+  . "$here/cluster/lib.sh"
+  fresh_cluster "$dir/cluster" && add_settings broker.session.timeout.ms=30000
+}
+
 # run COMMAND… runs a suite's test binary, whose last line says whether it came to its end.
 run() {
   (cd "$1" && shift && "$@") >>"$log" 2>&1
@@ -59,4 +67,4 @@ judge() {
   [ $unexplained -eq 0 ] || status=1
 }
 
-stop_all() { local p; for p in "${pids[@]}"; do kill "$p" 2>/dev/null; done; wait 2>/dev/null; pids=(); }
+stop_all() { local p; [ -z "${cluster:-}" ] || kill_cluster; for p in "${pids[@]}"; do kill "$p" 2>/dev/null; done; wait 2>/dev/null; pids=(); }

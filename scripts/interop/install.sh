@@ -11,14 +11,6 @@ debian() {
   DEBIAN_FRONTEND=noninteractive apt-get install -y -q "${missing[@]}" >>"$log" 2>&1
 }
 
-maven_jars() {
-  # What was fetched by an older pom may lack what this one asks for.
-  cmp -s "$root/interop/kafka/pom.xml" "$jars/.complete" && return 0
-  echo "  fetching Apache Kafka 4.4.0 from Maven into ${jars/#$HOME/\~}"
-  rm -rf "$jars"
-  mvn -q -B -f "$root/interop/kafka/pom.xml" dependency:copy-dependencies -DoutputDirectory="$jars" >>"$log" 2>&1 && cp "$root/interop/kafka/pom.xml" "$jars/.complete"
-}
-
 npm_packages() {
   mkdir -p "$node_dir"
   cmp -s "$root/interop/node/package.json" "$node_dir/package.json" && [ -d "$node_dir/node_modules/kafkajs" ] && return 0

@@ -37,15 +37,17 @@ total() {
   [ $all_failed -eq 0 ]
 }
 
-# run_lanes runs this script for $first, then for $lane1 and $lane2 at the same time.
+# run_lanes runs this script for $first, then for $lane1, $lane2 and $lane3 at the same time.
 run_lanes() {
   build_samsa || return 1
   export built=1
   "$0" "${first[@]}" || return 1
-  rm -rf "$out/lane1" "$out/lane2" && mkdir -p "$out/lane1" "$out/lane2"
+  rm -rf "$out"/lane{1,2,3} && mkdir -p "$out"/lane{1,2,3}
   INTEROP_LANE=lane1 "$0" "${lane1[@]}" > >(tee "$out/lane1/total") & local one=$! failed=0
+  INTEROP_LANE=lane3 "$0" "${lane3[@]}" > >(tee "$out/lane3/total") & local three=$!
   INTEROP_LANE=lane2 "$0" "${lane2[@]}" > >(tee "$out/lane2/total") || failed=1
   wait "$one" || failed=1
+  wait "$three" || failed=1
   cat "$out"/lane?/failures 2>/dev/null
   return $failed
 }
@@ -171,6 +173,15 @@ stop_own_broker() {
   stop_process "$own_pid"; local status=$?
   own_pid=
   return $status
+}
+
+# maven_jars fetches $jars if they are not there.
+maven_jars() {
+  # What was fetched by an older pom may lack what this one asks for.
+  cmp -s "$root/interop/kafka/pom.xml" "$jars/.complete" && return 0
+  echo "  fetching Apache Kafka 4.4.0 from Maven into ${jars/#$HOME/\~}"
+  rm -rf "$jars"
+  mvn -q -B -f "$root/interop/kafka/pom.xml" dependency:copy-dependencies -DoutputDirectory="$jars" >>"$log" 2>&1 && cp "$root/interop/kafka/pom.xml" "$jars/.complete"
 }
 
 # kafka_jars_of VERSION: another release of Apache Kafka, fetched if it is not there; sets jars_of_version.

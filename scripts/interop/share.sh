@@ -14,7 +14,7 @@ behind() { "$samsa" groups describe "$1" --bootstrap "$broker" 2>>"$log" | awk '
 # lag NAME GROUP WANT
 lag() { local got; got=$(behind "$2"); if [ "$got" = "$3" ]; then ok "$1"; else bad "$1: $got records are not done, want $3"; fi; }
 
-java_tool TopicCommand $B --create --topic "$s" --partitions 2 --replication-factor 1 >>"$log" 2>&1
+java_tool TopicCommand $B --create --topic "$s" --partitions 2 >>"$log" 2>&1
 seq 1 1000 >"$out/share/in"
 java_tool ConsoleProducer $B --topic "$s" <"$out/share/in" >>"$log" 2>&1
 for g in console worker explicit verifiable perf; do new_group "$s-$g" & done; wait $(jobs -p | tail -n 5)
@@ -45,8 +45,8 @@ expect "kafka-share-consumer-perf-test" ", 1000, " java_tool ShareConsumerPerfor
 # Records that are given up come into a dead-letter queue. interop/kafka/letters.txt is what came into that of an Apache Kafka 4.4.0
 # that this part was run against (BROKER=HOST:PORT scripts/interop.sh share leaves it in build/interop/share/letters).
 q=dlq.$s
-java_tool TopicCommand $B --create --topic "$q" --partitions 1 --replication-factor 1 --config errors.deadletterqueue.group.enable=true >>"$log" 2>&1
-java_tool TopicCommand $B --create --topic "$s-given-up" --partitions 1 --replication-factor 1 >>"$log" 2>&1
+java_tool TopicCommand $B --create --topic "$q" --partitions 1 --config errors.deadletterqueue.group.enable=true >>"$log" 2>&1
+java_tool TopicCommand $B --create --topic "$s-given-up" --partitions 1 >>"$log" 2>&1
 seq 1 20 | sed 's/.*/key-&:&/' | java_tool ConsoleProducer $B --topic "$s-given-up" --reader-property parse.key=true --reader-property key.separator=: >>"$log" 2>&1
 new_group "$s-letters"
 java_tool ConfigCommand $B --alter --entity-type groups --entity-name "$s-letters" --add-config "errors.deadletterqueue.topic.name=$q,errors.deadletterqueue.copy.record.enable=true,share.delivery.count.limit=2" >>"$log" 2>&1

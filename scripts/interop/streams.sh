@@ -3,8 +3,9 @@
 # 1, 2, 3… without a gap or a repetition, up to how often it was written.
 #
 # STREAMS_KILLS and STREAMS_BROKER_KILLS say how often (3 and 1), STREAMS_PROTOCOLS with which group protocols.
+# With BROKER, STREAMS_KILL is the command that kills a broker and starts it again.
 
-if [ -n "$given_broker" ]; then skip "BROKER is not ours: it cannot be killed"; return 0; fi
+if [ -n "$given_broker" ] && [ -z "${STREAMS_KILL:-}" ]; then skip "BROKER is not ours: it cannot be killed"; return 0; fi
 build_samsa || { bad "samsa does not build"; return 0; }
 java_classes || { bad "interop/kafka/java does not compile"; return 0; }
 streams=$out/streams
@@ -13,8 +14,12 @@ kills=${STREAMS_KILLS:-3} broker_kills=${STREAMS_BROKER_KILLS:-1} lines=400 # li
 
 # serve starts the broker over what it had, at ADDR.
 serve() {
+  [ -z "$given_broker" ] || { streams_addr=$given_broker; return 0; }
   start_samsa "$streams/data" "$1" --set group.initial.rebalance.delay.ms=0 --set group.consumer.min.session.timeout.ms=6000 --set group.consumer.session.timeout.ms=6000 \
     --set group.streams.min.session.timeout.ms=6000 --set group.streams.session.timeout.ms=6000 && streams_pid=$broker_pid streams_addr=$broker_addr
+}
+kill_broker() {
+  if [ -n "$given_broker" ]; then sh -c "$STREAMS_KILL" >>"$log" 2>&1; else stop_process "$streams_pid" KILL; serve "$streams_addr"; fi
 }
 # application [N] starts the N-th instance of the application.
 application() {
@@ -43,7 +48,7 @@ for protocol in ${STREAMS_PROTOCOLS:-classic streams}; do
     # A quarter of the way into what is written meanwhile, so that transactions are open.
     until_counted $(((kill - 1) * lines * 4 + lines)) || { bad "$app: counting got no further before kill $kill"; break; }
     end_java "$app_pid" KILL
-    if [ "$kill" -le "$broker_kills" ]; then wait "$writer"; stop_process "$streams_pid" KILL; serve "$streams_addr" || { bad "the broker did not start again"; return 0; }; fi
+    if [ "$kill" -le "$broker_kills" ]; then wait "$writer"; kill_broker || { bad "the broker did not start again"; return 0; }; fi
     application
     wait "$writer" 2>/dev/null
   done
@@ -65,5 +70,5 @@ for protocol in ${STREAMS_PROTOCOLS:-classic streams}; do
   same "$app: exactly the right counts" "$streams/$app.want" "$streams/$app.got"
   if awk '$3 != ++n[$2] { exit 1 }' "$streams/$app.out"; then ok "$app: in order"; else bad "$app: in order"; fi
   echo "  $app: $(wc -l <"$streams/$app.got") counts of $want words, $kills kills of the application, $broker_kills of the broker, one of two instances"
-  stop_process "$streams_pid"
+  [ -n "$given_broker" ] || stop_process "$streams_pid"
 done
