@@ -57,7 +57,7 @@ func Measure(dir string, size int64) ([]figure.Value, error) {
 		{"loopback, write", func(c *net.TCPConn) error { return sendBlocks(c, size) }},
 		{"loopback, sendfile", func(c *net.TCPConn) error { return sendFile(c, name) }},
 	} {
-		took, err := loopback(size, how.send)
+		took, err := loopback(size, io.Discard, how.send)
 		if err != nil {
 			return nil, err
 		}
@@ -141,8 +141,8 @@ func Fsync(dir string, n int) (float64, error) {
 	return figure.Percentile(took, 0.5), nil
 }
 
-// loopback times a send from one goroutine until another has read everything.
-func loopback(size int64, send func(c *net.TCPConn) error) (time.Duration, error) {
+// loopback times a send from one goroutine until another has read everything and written it to sink.
+func loopback(size int64, sink io.Writer, send func(c *net.TCPConn) error) (time.Duration, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return 0, fmt.Errorf("limits: %w", err)
@@ -160,7 +160,9 @@ func loopback(size int64, send func(c *net.TCPConn) error) (time.Duration, error
 		var got int64
 		for err == nil && got < size {
 			var n int
-			n, err = c.Read(b)
+			if n, err = c.Read(b); err == nil {
+				_, err = sink.Write(b[:n])
+			}
 			got += int64(n)
 		}
 		received <- err

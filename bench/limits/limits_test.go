@@ -57,3 +57,21 @@ func TestZstd(t *testing.T) {
 		}
 	}
 }
+
+func TestTransfer(t *testing.T) {
+	from, to := filepath.Join(t.TempDir(), "from"), filepath.Join(t.TempDir(), "to")
+	content := bytes.Repeat([]byte("abc"), block)
+	if err := os.WriteFile(from, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	size := 2 * int64(len(content))
+	if err := Transfer([]string{from, from}, size, to); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(to); err != nil || !bytes.Equal(got, bytes.Repeat(content, 2)) {
+		t.Errorf("%d of %d bytes, %v", len(got), size, err)
+	}
+	if err := Transfer([]string{from}, size, to); err == nil {
+		t.Error("half of the bytes were taken for all")
+	}
+}

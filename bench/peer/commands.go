@@ -58,7 +58,7 @@ func samsaCommand(program, addr, dir string, settings map[string]string) []strin
 	return args
 }
 
-// kafkaCommand formats dir when it is new. Heap and collector are those of Kafka's own start script.
+// kafkaCommand formats dir when it is new.
 func (l *Launcher) kafkaCommand(ctx context.Context, port int, dir string, settings map[string]string) ([]string, error) {
 	controller, err := l.port()
 	if err != nil {
@@ -73,12 +73,34 @@ func (l *Launcher) kafkaCommand(ctx context.Context, port int, dir string, setti
 		return nil, fmt.Errorf("start kafka: %w", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "meta.properties")); errors.Is(err, fs.ErrNotExist) {
-		args := l.Java("256m", "kafka.tools.StorageTool", "format", "-t", "c2Ftc2EtYmVuY2htYXJrMQ", "-c", config, "--standalone")
-		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("format for kafka: %w: %s", err, out)
+		if err := l.format(ctx, Kafka, config, "--standalone"); err != nil {
+			return nil, err
 		}
 	}
-	return l.Java("1g", append(performanceOptions(), "kafka.Kafka", config)...), nil
+	return l.serveCommand(Kafka, config), nil
+}
+
+const clusterID = "c2Ftc2EtYmVuY2htYXJrMQ"
+
+// format has a peer's own tool format the directory that the file config names.
+func (l *Launcher) format(ctx context.Context, n Name, config string, more ...string) error {
+	tool := l.Java("256m", "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool")
+	if n.IsSamsa() {
+		tool = []string{l.Binaries[n]}
+	}
+	args := slices.Concat(tool, []string{"format", "--config", config, "--cluster-id", clusterID}, more)
+	if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
+		return fmt.Errorf("format for %s: %w: %s", n, err, out)
+	}
+	return nil
+}
+
+// serveCommand serves with the file config. Heap and collector are those of Kafka's own start script.
+func (l *Launcher) serveCommand(n Name, config string) []string {
+	if n.IsSamsa() {
+		return []string{l.Binaries[n], "serve", "--config", config}
+	}
+	return l.Java("1g", append(performanceOptions(), "kafka.Kafka", config)...)
 }
 
 func kafkaProperties(port, controller int, dir string, settings map[string]string) string {
@@ -94,6 +116,11 @@ func kafkaProperties(port, controller int, dir string, settings map[string]strin
 		"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
 		"share.coordinator.state.topic.replication.factor=1", "share.coordinator.state.topic.min.isr=1",
 	}
+	return properties(lines, settings)
+}
+
+// properties is a server.properties in which settings come last, and so count.
+func properties(lines []string, settings map[string]string) string {
 	for _, k := range slices.Sorted(maps.Keys(settings)) {
 		lines = append(lines, k+"="+settings[k])
 	}

@@ -3,6 +3,7 @@
 // # What it owns
 //
 // How Samsa, Apache Kafka and the servers of package inside are started, when they are ready, and topics in them.
+// A Cluster is three brokers of one peer under a controller of Apache Kafka.
 //
 // # Data in and out
 //

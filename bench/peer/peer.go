@@ -145,6 +145,11 @@ func (l *Launcher) Launch(ctx context.Context, n Name, dir string, settings map[
 	default:
 		args = []string{l.Self, "serve", string(n), addr, dir}
 	}
+	return spawn(n, addr, dir, args)
+}
+
+// spawn starts a process whose output goes to a log beside dir.
+func spawn(n Name, addr, dir string, args []string) (*Running, error) {
 	log, err := os.OpenFile(dir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", n, err)

@@ -3,6 +3,7 @@
 // # What it owns
 //
 // Processor time, memory and bytes to and from disk of any process, and the number of its system calls, which perf counts.
+// Also what the machine has: processor, memory, free disk space.
 //
 // # Data in and out
 //

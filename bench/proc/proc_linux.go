@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -54,6 +55,13 @@ func Memory() (int64, error) {
 	}
 	kib, err := field(string(b), "MemTotal:")
 	return kib * 1024, err
+}
+
+// FreeDisk returns how many bytes can still be written to the disk of dir.
+func FreeDisk(dir string) (int64, error) {
+	var s syscall.Statfs_t
+	err := syscall.Statfs(dir, &s)
+	return int64(s.Bavail) * int64(s.Bsize), err
 }
 
 // Processor returns the name of the processor.

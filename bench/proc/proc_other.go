@@ -24,3 +24,6 @@ func Calls(context.Context, int, func() error) (int64, error) { return 0, errors
 
 // Attached is not there on this system.
 func Attached(int) {}
+
+// FreeDisk is not there on this system.
+func FreeDisk(string) (int64, error) { return 0, errors.ErrUnsupported }

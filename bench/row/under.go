@@ -37,27 +37,47 @@ func (t Turn) Load(ctx context.Context, r *peer.Running, j load.Job) (load.Resul
 
 // Under puts r under load and returns rate, processor time of both sides, memory and bytes to disk.
 func (t Turn) Under(ctx context.Context, r *peer.Running, j load.Job) ([]figure.Value, load.Result, error) {
-	if err := proc.ForgetPeak(r.PID()); err != nil && !errors.Is(err, errors.ErrUnsupported) {
-		return nil, load.Result{}, err
+	return t.UnderAll(ctx, []*peer.Running{r}, j)
+}
+
+// UnderAll is Under for the brokers of a cluster; what they use is added up.
+func (t Turn) UnderAll(ctx context.Context, brokers []*peer.Running, j load.Job) ([]figure.Value, load.Result, error) {
+	for _, r := range brokers {
+		if err := proc.ForgetPeak(r.PID()); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+			return nil, load.Result{}, err
+		}
 	}
-	before, err := r.Usage()
+	before, err := Usage(brokers)
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		return nil, load.Result{}, err
 	}
 	told := err == nil
-	result, err := t.Load(ctx, r, j)
+	result, err := t.Load(ctx, brokers[0], j)
 	if err != nil {
 		return nil, result, err
 	}
 	values := []figure.Value{Value(Rate, "records/s", result.Rate())}
 	if told {
-		after, err := r.Usage()
+		after, err := Usage(brokers)
 		if err != nil {
 			return nil, result, err
 		}
 		values = append(values, used(before, after, result)...)
 	}
 	return append(values, Value(ClientCPU, "µs/record", result.CPUSeconds*1e6/float64(result.Records))), result, nil
+}
+
+// Usage is what brokers have used together until now.
+func Usage(brokers []*peer.Running) (sum proc.Usage, err error) {
+	for _, r := range brokers {
+		u, err := r.Usage()
+		if err != nil {
+			return sum, err
+		}
+		sum = proc.Usage{CPU: sum.CPU + u.CPU, Resident: sum.Resident + u.Resident, Peak: sum.Peak + u.Peak, Private: sum.Private + u.Private,
+			Read: sum.Read + u.Read, Written: sum.Written + u.Written}
+	}
+	return sum, nil
 }
 
 // used relates what a broker used to what was done.

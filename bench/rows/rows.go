@@ -18,7 +18,7 @@ func All() []row.Row {
 	return slices.Concat(
 		limitRows(), produceRows(), consumeRows(), tlsRows(), latencyRows(), singleRows(), fsyncRows(), connectionRows(),
 		callRows(), perfToolRows(), rdkafkaRows(), compactionRows(),
-		quotaRows(), startRows(), memoryRows(), dumpRows(), recoveryRows(), lookupRows(), sizeRows(), manyRows(),
+		quotaRows(), startRows(), memoryRows(), dumpRows(), recoveryRows(), lookupRows(), sizeRows(), manyRows(), clusterRows(),
 	)
 }
 
