@@ -17,7 +17,10 @@
 //   - REP-3: a byte that is taken out of a file is durable elsewhere before.
 //   - REP-4: batches with a right checksum are kept; only those of Kafka's own topics lose records, which no Kafka can read.
 //   - REP-5: after Undo every file is as it was, byte for byte.
-//   - REP-6: the changes of a Script are neither repeated nor taken back once a broker has run on the directory.
+//   - REP-6: the changes of a Script, and repairs of a member of a cluster, are neither repeated nor taken back once a broker
+//     has run on the directory.
+//   - REP-7: a log that other nodes have too loses nothing but its tail, and a broker's copy of the metadata log is not changed.
+//   - REP-8: a member that lacks records does not claim the broker epoch of an orderly stop.
 //
 // # Concurrency
 //

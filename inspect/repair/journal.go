@@ -27,7 +27,8 @@ type op struct {
 	Op string `json:"op"`
 	// In is another log directory of the node, to which all paths of the line are relative.
 	In string `json:"in,omitempty"`
-	// Root is the directory that was repaired, if it is not the journal's own; begin tells it.
+	// Root is the directory that was repaired, if it is not the journal's own; begin tells it. Of witness it is the one with
+	// a member's metadata log.
 	Root string `json:"root,omitempty"`
 	Path string `json:"path,omitempty"`
 	// To is the new name of what rename renames.

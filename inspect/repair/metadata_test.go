@@ -42,6 +42,18 @@ func cluster(t testing.TB, fsys vfs.FS) *Metadata {
 	}}
 }
 
+// unreplicated is cluster with one replica of each partition.
+func unreplicated(t testing.TB, fsys vfs.FS) *Metadata {
+	t.Helper()
+	m := cluster(t, fsys)
+	for _, topic := range m.Topics {
+		for i, replicas := range topic.Partitions {
+			topic.Partitions[i] = replicas[1:]
+		}
+	}
+	return m
+}
+
 const aStray = "/data/made-0.0123456789abcdef0123456789abcdef-stray"
 
 func rename(t testing.TB, fsys vfs.FS, from, to string) {
@@ -72,7 +84,7 @@ func empty(t testing.TB, fsys vfs.FS, dir string, topic record.UUID) {
 func misplaced(t *testing.T) (*vfs.Mem, func(vfs.FS) Options) {
 	t.Helper()
 	fsys := whole(t)
-	m := cluster(t, fsys)
+	m := unreplicated(t, fsys)
 	rename(t, fsys, "/data/made-0", aStray)
 	empty(t, fsys, "/data/made-0", m.Topics[0].ID)
 	testdir.Edit(t, fsys, aStray+"/00000000000000000200.log", testdir.Flip(5000))
@@ -136,8 +148,8 @@ func TestStraysThatStay(t *testing.T) {
 	}{
 		"the topic is gone":            {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics = m.Topics[1:] }, false},
 		"the topic was created anew":   {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics[0].ID = record.UUID{7} }, false},
-		"another directory has it":     {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics[0].Partitions[0][1].Dir = record.UUID{8} }, false},
-		"another node has it":          {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics[0].Partitions[0][1].Node = 8 }, false},
+		"another directory has it":     {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics[0].Partitions[0][0].Dir = record.UUID{8} }, false},
+		"another node has it":          {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics[0].Partitions[0][0].Node = 8 }, false},
 		"there is no such partition":   {func(_ *testing.T, _ *vfs.Mem, m *Metadata) { m.Topics[0].Partitions = nil }, false},
 		"whose directory is not known": {func(t *testing.T, fsys *vfs.Mem, _ *Metadata) { remove(t, fsys, "/data/meta.properties") }, false},
 		"another log has its place":    {func(t *testing.T, fsys *vfs.Mem, _ *Metadata) { rolled(t, fsys) }, true},
@@ -148,7 +160,7 @@ func TestStraysThatStay(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			fsys := whole(t)
-			m := cluster(t, fsys)
+			m := unreplicated(t, fsys)
 			rename(t, fsys, "/data/made-0", aStray)
 			c.change(t, fsys, m)
 			o := options(fsys)
@@ -170,7 +182,7 @@ func TestStraysThatStay(t *testing.T) {
 // A stray without an id, as a broker makes it of a partition that has lost it, comes back by its name where nobody has taken it.
 func TestStrayWithoutID(t *testing.T) {
 	fsys := whole(t)
-	m := cluster(t, fsys)
+	m := unreplicated(t, fsys)
 	rename(t, fsys, "/data/made-0", aStray)
 	remove(t, fsys, aStray+"/partition.metadata")
 	runBoth(t, fsys, func(fs vfs.FS) Options {

@@ -98,7 +98,10 @@ type planner struct {
 	// states are the partitions by the name of their directory, in the order of names.
 	states []*verify.State
 	// known is what the metadata log says, nil: nothing.
-	known *known
+	known  *known
+	member *member
+	// lost: a partition lacks records that it had.
+	lost bool
 	// mended are files that verify has found wrong and an action makes right.
 	mended map[string]bool
 	// raised are partitions whose recovery point is lifted.
@@ -117,13 +120,14 @@ func MakePlan(ctx context.Context, o Options) (*Plan, error) {
 		return o.scriptPlan(ctx)
 	}
 	p := &planner{o: &o, plan: &Plan{}, ends: map[string]int64{}, mended: map[string]bool{}, cleared: map[string]bool{}}
+	if err := p.ask(); err != nil {
+		return nil, err
+	}
+	p.member = o.member(p.known)
 	v := verify.Options{FS: o.FS, Path: o.Dir, Notes: true, Metadata: o.Known, Others: o.Others}
 	v.Partition = p.partition
 	_, err := verify.Run(ctx, v, p.finding)
 	if err != nil {
-		return nil, err
-	}
-	if err := p.ask(); err != nil {
 		return nil, err
 	}
 	p.whose()
@@ -139,6 +143,10 @@ func MakePlan(ctx context.Context, o Options) (*Plan, error) {
 	if err := p.checkpoints(); err != nil {
 		return nil, err
 	}
+	if err := p.disclaim(); err != nil {
+		return nil, err
+	}
+	p.member.witnessed(p.plan)
 	p.plan.Findings = slices.DeleteFunc(p.plan.Findings, func(f verify.Finding) bool { return p.mended[f.File] })
 	return p.plan, nil
 }
@@ -147,6 +155,9 @@ func MakePlan(ctx context.Context, o Options) (*Plan, error) {
 func (p *planner) finding(f verify.Finding) {
 	if f.Severity == verify.Note {
 		return
+	}
+	if n, err := layout.ParseDir(filepath.Base(f.File)); err == nil && f.Rule == verify.PartitionPlace && p.member.shares(n.TopicPartition) {
+		p.lost = true // the replica is missing, or will be set aside
 	}
 	switch f.Rule {
 	case verify.OffsetGap, verify.OwnRecord, verify.MetaSnapshot, verify.QuorumState, verify.MetaProperties, verify.Unreadable, verify.PartitionMeta, verify.PartitionPlace:
@@ -163,8 +174,17 @@ func (p *planner) partition(dir string, s *verify.State) {
 	if s.Facts.Deleting {
 		return
 	}
+	p.lost = p.lost || !s.Facts.Raft && losesRecords(s)
+	if p.leaves(s) {
+		return
+	}
 	p.ends[filepath.Base(dir)] = s.LogEnd
 	p.states = append(p.states, s)
+	p.files(dir, s)
+}
+
+// files plans for the files of a log.
+func (p *planner) files(dir string, s *verify.State) {
 	txns := false
 	for i := range s.Segments {
 		p.segment(s, &s.Segments[i])

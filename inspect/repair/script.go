@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/samsalog/samsa/inspect/logfile"
 	"github.com/samsalog/samsa/internal/layout"
 )
 
@@ -37,7 +38,7 @@ func (o *Options) scriptPlan(ctx context.Context) (*Plan, error) {
 	p := &planner{plan: &Plan{}}
 	for _, c := range changes {
 		p.add(c.Kind, filepath.Join(c.Dir, c.Path), -1, -1, c.Why, func(j *journal) error {
-			if err := j.witness(); err != nil {
+			if err := j.witness(""); err != nil {
 				return err
 			}
 			there, err := j.enter(c.Dir)
@@ -89,17 +90,34 @@ func (j *journal) in(dir string) *journal {
 	return &journal{lines: j.lines, fs: j.fs, dir: dir, home: dir, elsewhere: dir}
 }
 
-// witness writes down the election that the metadata log is in, once: each start of a node begins a new one.
-func (j *journal) witness() error {
+// witness writes down the election that the metadata log is in, once: each start of a node begins a new one. That of a
+// member does not, but makes its metadata log grow; home is then the log directory with it.
+func (j *journal) witness(home string) error {
 	if j.election != nil {
 		return nil
 	}
-	state, err := j.quorumState()
+	state, err := j.lastRun(home)
 	if err != nil {
 		return err
 	}
-	j.election = &op{Op: "witness", Old: state}
+	j.election = &op{Op: "witness", Root: home, Old: state}
 	return j.write(*j.election)
+}
+
+// lastRun is something that changes whenever the node runs.
+func (j *journal) lastRun(home string) ([]byte, error) {
+	if home == "" {
+		return j.quorumState()
+	}
+	list, err := logfile.List(j.fs, filepath.Join(home, layout.MetadataDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil || len(list.Segments) == 0 {
+		return nil, err
+	}
+	last := list.Segments[len(list.Segments)-1]
+	return fmt.Append(nil, last.Base, last.Log), nil
 }
 
 func (j *journal) quorumState() ([]byte, error) {
@@ -115,7 +133,7 @@ func (j *journal) untouched() error {
 	if j.election == nil {
 		return nil
 	}
-	state, err := j.quorumState()
+	state, err := j.lastRun(j.election.Root)
 	if err != nil {
 		return err
 	}

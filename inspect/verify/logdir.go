@@ -20,6 +20,8 @@ type dirFacts struct {
 	clean                                   bool
 	recovery, highWatermark, start, cleaner map[record.TopicPartition]record.Offset
 	noRecovery                              bool
+	// copied are the topics that another broker may have compacted.
+	copied map[string]bool
 }
 
 // readFacts reads the files beside the partitions; out hears what is wrong with them.
@@ -67,6 +69,7 @@ func (d *dirFacts) of(name string) Facts {
 		return f
 	}
 	f.Raft, f.Deleting = kind.raft, kind.deleting
+	f.Compacted = d.copied[kind.tp.Topic]
 	if kind.raft || kind.other {
 		f.RecoveryPoint = 0
 		return f
@@ -78,8 +81,26 @@ func (d *dirFacts) of(name string) Facts {
 		return -1
 	}
 	f.RecoveryPoint, f.HighWatermark, f.LogStart = max(0, get(d.recovery)), get(d.highWatermark), get(d.start)
-	_, f.Compacted = d.cleaner[kind.tp]
+	_, cleaned := d.cleaner[kind.tp]
+	f.Compacted = f.Compacted || cleaned
 	return f
+}
+
+// compactedElsewhere names the compacted topics of a cluster of several brokers. A follower copies the gaps that its leader's
+// cleaner has made, and its own checkpoint does not tell of them.
+func (o *Options) compactedElsewhere() map[string]bool {
+	if o.Metadata == nil {
+		return nil
+	}
+	m, err := o.Metadata()
+	if err != nil || m == nil || len(m.Brokers) < 2 {
+		return nil // places tells of the error
+	}
+	topics := map[string]bool{}
+	for _, t := range m.Topics {
+		topics[t.Name] = t.Compacted
+	}
+	return topics
 }
 
 // dirKind is what a directory's name says.
@@ -131,6 +152,7 @@ func (o *Options) logDir(ctx context.Context, sum *Summary, emit func(Finding)) 
 	for _, f := range held {
 		emit(f)
 	}
+	facts.copied = o.compactedElsewhere()
 	batches := map[string]int64{}
 	for _, e := range entries {
 		if err := o.dirEntry(ctx, e, facts, batches, sum, emit); err != nil {

@@ -25,7 +25,7 @@ type Facts struct {
 	RecoveryPoint int64
 	// HighWatermark and LogStart come from the checkpoints; -1: no entry.
 	HighWatermark, LogStart int64
-	// Compacted: the cleaner has been here.
+	// Compacted: the cleaner has been here, or may have been at the leader that this was copied from.
 	Compacted bool
 	// Raft: it is the metadata log.
 	Raft bool

@@ -182,6 +182,7 @@ func (o *Options) one(ctx context.Context, dir string, sum *Summary, emit func(F
 	var around *dirFacts
 	if _, err := o.FS.Stat(filepath.Join(parent, layout.MetaPropertiesFile)); err == nil {
 		around = readFacts(o.FS, parent, func(Finding) {})
+		around.copied = o.compactedElsewhere()
 		facts = around.of(name)
 	} else if kind, err := parseDir(name); err == nil {
 		facts.Raft, facts.Deleting = kind.raft, kind.deleting

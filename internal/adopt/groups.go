@@ -90,7 +90,7 @@ func (l *looker) groups(ctx context.Context) error {
 func (l *looker) internal(topic string) (out []*Partition) {
 	for _, t := range l.r.Topics {
 		if t.Name == topic {
-			out = slices.DeleteFunc(slices.Clone(t.Partitions), func(p *Partition) bool { return p.Missing })
+			out = slices.DeleteFunc(slices.Clone(t.Partitions), func(p *Partition) bool { return p.Missing || p.Elsewhere })
 		}
 	}
 	return out

@@ -78,6 +78,7 @@ func (l *looker) metadata(context.Context) error {
 	}
 	m.refusal = found.Check(l.r.NodeID, directory)
 	m.of(found)
+	l.r.Member = found.Shared(l.r.NodeID)
 	return l.files(m)
 }
 

@@ -20,6 +20,8 @@ type Partition struct {
 	Dir       string `json:"dir"`
 	// Missing: the metadata expects it here and there is no directory.
 	Missing bool `json:"missing,omitempty"`
+	// Elsewhere: only other nodes have it.
+	Elsewhere bool `json:"elsewhere,omitempty"`
 	// Offline: it cannot be used before somebody has mended what Aside tells of its directory.
 	Offline  bool  `json:"offline,omitempty"`
 	Segments int   `json:"segments"`

@@ -20,6 +20,8 @@ type Options struct {
 	MetadataDir string
 	// Check, unless nil, asks the broker whether its settings and keys would do for the directories and their ACLs.
 	Check func(metadataDir string) error
+	// BrokerOnly: they are to be served with process.roles=broker.
+	BrokerOnly bool
 	// Locked: the caller holds the locks, so no broker does.
 	Locked bool
 	// Now is the clock; nil stands for time.Now.
@@ -34,6 +36,8 @@ type Report struct {
 	ClusterID string `json:"clusterId"`
 	NodeID    int32  `json:"nodeId"`
 	Writer    Writer `json:"writer"`
+	// Member: other nodes vote or hold replicas.
+	Member bool `json:"member"`
 	// Metadata is nil where there is no metadata log.
 	Metadata *Metadata `json:"metadata"`
 	Topics   []*Topic  `json:"topics"`

@@ -106,6 +106,9 @@ func (l *looker) topicsOfImage(image *metadata.Image) error {
 		for n, m := range t.Partitions {
 			p := l.claim(record.TopicPartition{Topic: t.Name, Partition: int32(n)}, places)
 			p.Replicas, p.ISR, p.Leader, p.LeaderEpoch = m.Replicas, m.ISR, m.Leader, int32(m.LeaderEpoch)
+			if !slices.Contains(m.Replicas, l.r.NodeID) {
+				p.Missing, p.Elsewhere = false, true
+			}
 			out.Partitions = append(out.Partitions, p)
 		}
 		l.r.Topics = append(l.r.Topics, out)

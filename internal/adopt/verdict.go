@@ -45,6 +45,8 @@ func (l *looker) refusals() (out []string) {
 		out = append(out, "the directory has no meta.properties; adopt --from-logs makes metadata of what the files tell")
 	case metadataDirs > 1:
 		out = append(out, "several of the directories hold a metadata log")
+	case l.BrokerOnly:
+		out = append(out, l.memberRefusals()...)
 	case m.refusal != nil:
 		out = append(out, m.refusal.Error())
 	case m.found.New && len(l.r.Topics) > 0:
@@ -114,6 +116,7 @@ func (l *looker) notes(v *Verdict) {
 			note("%s is no partition's directory: %s", filepath.Join(d.Path, f), verify.PassedOver)
 		}
 	}
+	l.memberNotes(note)
 	l.securityNotes(note)
 	old, tiered := 0, 0
 	for _, t := range l.r.Topics {
@@ -144,12 +147,10 @@ func (l *looker) changes(v *Verdict) {
 	if m.TornBytes > 0 {
 		change("metadata log: %d bytes after the last whole batch are cut off", m.TornBytes)
 	}
-	change("metadata log: leader epoch %d begins (a LEADER_CHANGE record and quorum-state), broker and controller register", max(0, m.LeaderEpoch)+1)
-	if m.Bootstrap {
-		change("metadata log: the records of formatting are written")
-	}
-	if m.OpenTransaction {
-		change("metadata log: the transaction of metadata that was left open is aborted")
+	if l.BrokerOnly {
+		memberChanges(change)
+	} else {
+		m.electionChanges(change)
 	}
 	partitions, missing, offline, recover, open := 0, 0, 0, 0, 0
 	for _, t := range l.r.Topics {
@@ -180,7 +181,7 @@ func (l *looker) changes(v *Verdict) {
 			change("%s: its meta.properties of ZooKeeper's time becomes one of version 1, as that of %s is", d.Path, l.MetadataDir)
 		}
 	}
-	if partitions > 0 {
+	if partitions > 0 && !l.BrokerOnly {
 		change("metadata log: a new leader epoch for each of %s, which goes into leader-epoch-checkpoint too", count(partitions, "partition"))
 	}
 	if missing > 0 {
@@ -202,8 +203,19 @@ func (l *looker) changes(v *Verdict) {
 		"segments below the recovery point, except where retention or compaction takes them, as Kafka would",
 		"every name and format: an Apache Kafka starts on the directory again",
 	}
-	if m.Quorum == "static" {
+	if m.Quorum == "static" && !l.BrokerOnly {
 		v.Stays = append(v.Stays, "the static quorum (kraft.version 0): an Apache Kafka needs its controller.quorum.voters as before")
+	}
+}
+
+// electionChanges are what a single node writes when it begins to lead its metadata log.
+func (m *Metadata) electionChanges(change func(string, ...any)) {
+	change("metadata log: leader epoch %d begins (a LEADER_CHANGE record and quorum-state), broker and controller register", max(0, m.LeaderEpoch)+1)
+	if m.Bootstrap {
+		change("metadata log: the records of formatting are written")
+	}
+	if m.OpenTransaction {
+		change("metadata log: the transaction of metadata that was left open is aborted")
 	}
 }
 

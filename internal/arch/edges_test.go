@@ -191,6 +191,7 @@ func edges() []edge {
 		{"internal/adopt/savepoint", "inspect/logfile", "walking segments that recovery would cut"},
 		{"internal/adopt/savepoint", "internal/adopt", "what is in the logs, before and now"},
 		{"internal/adopt/savepoint", "internal/metadata", "the name of the metadata log"},
+		{"internal/adopt/savepoint", "storage/checkpoint", "whose a directory is"},
 		{"internal/adopt/savepoint", "record", "names of partitions"},
 		{"internal/adopt/savepoint", "vfs", "files, their second names, locks"},
 

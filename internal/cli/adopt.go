@@ -140,16 +140,17 @@ func (t adoptTarget) fromConfig(name string) (adoptTarget, error) {
 }
 
 func (t adoptTarget) report(cmd *cobra.Command) error {
+	props := config.Merge(t.properties)
+	variables, _ := config.FromEnvironment(os.Environ()) // serve tells the warnings
+	for _, g := range variables {
+		props[g.Name] = g.Value
+	}
 	check := func(metadataDir string) error {
-		props := config.Merge(t.properties)
-		variables, _ := config.FromEnvironment(os.Environ()) // serve tells the warnings
-		for _, g := range variables {
-			props[g.Name] = g.Value
-		}
 		props["metadata.log.dir"] = metadataDir
 		return node.Check(cmd.Context(), node.Options{Dirs: t.dirs, Properties: props})
 	}
-	r, err := adopt.Look(cmd.Context(), adopt.Options{Dirs: t.dirs, MetadataDir: t.metadataDir, Check: check})
+	brokerOnly := strings.Trim(props["process.roles"], ", \t") == "broker"
+	r, err := adopt.Look(cmd.Context(), adopt.Options{Dirs: t.dirs, MetadataDir: t.metadataDir, Check: check, BrokerOnly: brokerOnly})
 	if err != nil {
 		return withHint(err, "Name the directories that hold meta.properties and the partitions.")
 	}

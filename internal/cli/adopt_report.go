@@ -161,6 +161,15 @@ func settings(m map[string]string) string {
 	return strings.Join(out, " ")
 }
 
+// partitionsHere counts the partitions of a topic, of which a member of a cluster may have only some.
+func partitionsHere(t *adopt.Topic) any {
+	here := slices.DeleteFunc(slices.Clone(t.Partitions), func(p *adopt.Partition) bool { return p.Elsewhere })
+	if len(here) < len(t.Partitions) {
+		return fmt.Sprintf("%d of %d", len(here), len(t.Partitions))
+	}
+	return len(here)
+}
+
 func (p *adoption) topics() {
 	if len(p.r.Topics) == 0 {
 		p.line("\nno topics")
@@ -168,7 +177,7 @@ func (p *adoption) topics() {
 	}
 	t := newTable("TOPIC", "TOPIC ID", "PARTITIONS", "OFFSETS", "SIZE", "UNFINISHED", "SETTINGS")
 	for _, topic := range p.r.Topics {
-		t.row(topic.Name, topic.ID, len(topic.Partitions), topic.Records, byteSize(topic.Bytes), unfinished(topic), settings(topic.Configs))
+		t.row(topic.Name, topic.ID, partitionsHere(topic), topic.Records, byteSize(topic.Bytes), unfinished(topic), settings(topic.Configs))
 	}
 	p.line("")
 	p.table(t)

@@ -63,7 +63,11 @@ func (a *adoptSave) run(cmd *cobra.Command, t adoptTarget) error {
 	if sum.Uncovered > 0 {
 		fmt.Fprintf(out, "%s of logs are not kept: what retention, compaction or the deletion of a topic takes of them cannot be given back\n", byteSize(sum.Uncovered))
 	}
-	_, err = fmt.Fprintf(out, "To go back: samsa adopt --rollback %s\nTo give it up: rm -r %s %s.d\n", a.file, a.file, a.file)
+	back := "To go back"
+	if sum.Member {
+		back += ", until the node runs in its cluster again"
+	}
+	_, err = fmt.Fprintf(out, "%s: samsa adopt --rollback %s\nTo give it up: rm -r %s %s.d\n", back, a.file, a.file, a.file)
 	return err
 }
 
@@ -88,6 +92,9 @@ func (a *adoptRollback) run(cmd *cobra.Command, t adoptTarget) error {
 		return usagef("the savepoint says which directories it is of; name none with --rollback")
 	}
 	plan, err := savepoint.MakePlan(cmd.Context(), nil, a.file)
+	if errors.Is(err, savepoint.ErrMember) {
+		return withHint(err, "Nothing was changed. Apache Kafka starts on the directories as they are. A broker with empty, newly formatted ones copies its replicas again from their leaders.")
+	}
 	if err != nil {
 		return err
 	}

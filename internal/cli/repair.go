@@ -59,6 +59,9 @@ as TOPIC-remade1.
 segments of topics that are not compacted, are moved to --aside, a directory on
 another disk, until so much is free. The journal lies there too.
 
+On a member of a cluster, what would make a replica differ from the others is not
+done; the plan says how to have it copied again from its leader.
+
 A broker must not be running on the directory: the lock is taken first. A repair
 that was interrupted is continued by the same command.`,
 		Example: `  samsa repair samsa-data
@@ -130,7 +133,10 @@ func (f *repairFlags) run(cmd *cobra.Command, dir string) error {
 		o.NodeID = &f.nodeID
 	}
 	o.Others = samedir.Once(vfs.NewOS(), append(f.logDirs, f.metadata)...)
-	at := f.metadataDir(dir, o.Others)
+	at := f.metadataDir(logDirsOf([]string{dir})[0], o.Others)
+	if _, err := os.Stat(filepath.Join(at, layout.MetadataDir)); err != nil && nodeOfDir(at) != "" {
+		cmd.PrintErrln("There is no metadata log here, so each partition is taken for the only replica. On a member of a cluster name it with --metadata: a repair may make replicas differ.")
+	}
 	o.Known = asking(cmd.Context(), at)
 	if o.Free == nil {
 		tellRemains(cmd.Context(), append([]string{dir}, o.Others...), false, findingPrinter(cmd, f.asJSON))
@@ -206,7 +212,7 @@ func showNothing(cmd *cobra.Command, plan *repair.Plan) {
 // showShort says that --free cannot make all the room.
 func showShort(cmd *cobra.Command, plan *repair.Plan) {
 	if plan != nil && plan.Short > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s less than asked for will be free: active segments, compacted and internal topics, what lies beyond the high watermark and topics that the metadata log does not know stay.\n", byteSize(plan.Short))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s less than asked for will be free: active segments, compacted, internal and replicated topics, what lies beyond the high watermark and topics that the metadata log does not know stay.\n", byteSize(plan.Short))
 	}
 }
 

@@ -60,6 +60,18 @@ func (f *Found) Check(node int32, directory record.UUID) error {
 	return f.reading.check(node, directory)
 }
 
+// Shared reports whether others than node vote or hold replicas. Replicas that are only being added do not count.
+func (f *Found) Shared(node int32) bool {
+	for t := range f.Image.Topics.All() {
+		for _, p := range t.Partitions {
+			if slices.ContainsFunc(p.Replicas, func(id int32) bool { return id != node && !slices.Contains(p.Adding, id) }) {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(f.Voters, func(id int32) bool { return id != node })
+}
+
 // reading is the metadata of a directory on its way into memory. Nothing is changed by reading it.
 type reading struct {
 	fs          vfs.FS

@@ -43,6 +43,8 @@ type Summary struct {
 	// Uncovered are the bytes of logs that nothing keeps from being deleted (Mode None).
 	Uncovered int64 `json:"uncoveredBytes"`
 	Logs      int   `json:"logs"`
+	// Member: it is of no use once the node has run in its cluster again (SAV-7).
+	Member bool `json:"member,omitempty"`
 }
 
 // What keeps a savepoint from being made or used.
@@ -134,7 +136,7 @@ func Create(ctx context.Context, o Options) (sum *Summary, err error) {
 	if err := s.write(ctx); err != nil {
 		return nil, errors.Join(err, s.drop())
 	}
-	s.sum.File = o.File
+	s.sum.File, s.sum.Member = o.File, report.Member
 	return &s.sum, nil
 }
 

@@ -27,6 +27,7 @@
 //     a broker may even run in between, and the next one completes it.
 //   - SAV-6: the metadata log reaches back to a snapshot at every moment: a snapshot goes only when the log that comes back is whole, and
 //     until then the newest one counts.
+//   - SAV-7: a node that has run in a larger cluster since the savepoint is not brought back.
 //
 // # Concurrency
 //

@@ -93,6 +93,9 @@ func makePlan(ctx context.Context, fsys vfs.FS, file string) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := m.checkAlone(fsys); err != nil {
+		return nil, err
+	}
 	p := &planner{fs: fsys, m: m, plan: &Plan{File: abs, CreatedMs: m.head.CreatedMs, Dirs: m.head.Dirs, m: m}, bufs: new(buffers)}
 	if p.data, err = fsys.OpenFile(m.data(), os.O_RDONLY, 0); err != nil {
 		return nil, err

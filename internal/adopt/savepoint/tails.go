@@ -44,7 +44,7 @@ func (t *tails) index() {
 	}
 	for _, topic := range t.report.Topics {
 		for _, p := range topic.Partitions {
-			if !p.Missing && !clean[filepath.Dir(p.Dir)] {
+			if p.Dir != "" && !clean[filepath.Dir(p.Dir)] {
 				t.points[p.Dir] = p.RecoveryPoint
 			}
 		}
@@ -117,7 +117,7 @@ func logLines(r *adopt.Report, dirs []string) (out []line) {
 	}
 	for _, t := range r.Topics {
 		for _, p := range t.Partitions {
-			if i, ok := index[filepath.Dir(p.Dir)]; ok && !p.Missing {
+			if i, ok := index[filepath.Dir(p.Dir)]; ok && p.Dir != "" {
 				out = append(out, line{Kind: "log", Dir: i, Path: filepath.Base(p.Dir), TopicID: p.TopicID(), Start: p.LogStart, End: p.LogEnd})
 			}
 		}

@@ -19,6 +19,9 @@ type Remains struct {
 	Paths []string `json:"paths"`
 	// Urgent: a broker that is started removes some. Otherwise they lie in segments that it keeps for their other records.
 	Urgent bool `json:"urgent"`
+
+	// member: the node is one of a larger cluster, where Plan refuses.
+	member bool
 }
 
 // Find says what can still be had, by the names of the topics.
@@ -28,12 +31,13 @@ func Find(ctx context.Context, o Options) ([]Remains, error) {
 		return nil, err
 	}
 	var all []Remains
+	member := n.home != nil && n.found.Shared(n.home.NodeID)
 	for l := range n.partitions {
 		partitions, err := n.scan(ctx, l, false)
 		if err != nil {
 			return nil, err
 		}
-		r := Remains{Topic: l.name}
+		r := Remains{Topic: l.name, member: member}
 		for _, p := range partitions {
 			if lost := p.total().lost; lost > 0 {
 				r.Records, r.Paths = r.Records+lost, append(r.Paths, p.path())
@@ -60,6 +64,9 @@ func (r Remains) Finding(dirs []string) verify.Finding {
 		danger = "which may remove them"
 	}
 	f.Means = fmt.Sprintf(`If they were deleted by mistake, do not start a broker, %s: "samsa repair %s --undelete %s" brings them back`, danger, strings.Join(dirs, " "), r.Topic)
+	if r.member {
+		f.Means = fmt.Sprintf(`If they were deleted by mistake, copy the log directories before a broker starts, %s: on the copy "samsa adopt --solo" and then "samsa repair --undelete %s" bring them back`, danger, r.Topic)
+	}
 	return f
 }
 
