@@ -71,10 +71,10 @@ start() {
 }
 
 status() {
-  local n format='%-5s %-11s %-8s %-16s %s\n'
-  printf "$format" NODE ROLE PROGRAM ADDRESS STATE
+  local n format='%-5s %-11s %-8s %-6s %s\n'
+  printf "$format" NODE ROLE PROGRAM STATE ADDRESS
   for n in $(node_ids); do
-    printf "$format" "$n" "$(setting "$n" process.roles)" "$(engine "$n")" "$(address "$n")" "$(running "$n" && echo up || echo down)"
+    printf "$format" "$n" "$(setting "$n" process.roles)" "$(engine "$n")" "$(running "$n" && echo up || echo down)" "$(address "$n")"
   done
 }
 

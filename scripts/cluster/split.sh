@@ -17,6 +17,7 @@ lay_out_combined() {
     properties 10$n controller "$old,$new" 3 | new_node 10$n kafka --no-initial-controllers || return 1
   done
   write_script "$cluster/kafka-metadata-quorum" "${jvm[@]}" org.apache.kafka.tools.MetadataQuorumCommand --bootstrap-server "$(bootstrap)"
+  write_script "$cluster/kafka-cluster" "${jvm[@]}" org.apache.kafka.tools.ClusterTool
   write_script "$cluster/kafka-features" "${jvm[@]}" org.apache.kafka.tools.FeatureCommand --bootstrap-server "$(bootstrap)"
 }
 
@@ -36,6 +37,7 @@ split_plan() {
   restart_as combined
   for n in 1 2 3; do hand_over $n 10$n; done
   restart_as broker
+  echo 'run 1 for n in 1 2 3; do ./kafka-cluster unregister-controller --id $n --bootstrap-server' "$(bootstrap); done"
   roll_to samsa 1 2 3
   roll_to kafka 1 2 3
   restart_as combined

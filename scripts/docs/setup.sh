@@ -5,6 +5,9 @@ export no_proxy=127.0.0.1
 kafka_tool() { java -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$KAFKA_JARS/*" "org.apache.kafka.tools.$1" "${@:2}"; }
 kafka-configs.sh() { kafka_tool ConfigCommand "$@"; }
 kafka-console-consumer.sh() { kafka_tool consumer.ConsoleConsumer "$@"; }
+kafka-topics.sh() { kafka_tool TopicCommand "$@"; }
+kafka-metadata-quorum.sh() { kafka_tool MetadataQuorumCommand "$@"; }
+scripts/cluster.sh() { CLUSTER_DIR=build/cluster SAMSA=$ROOT/bin/samsa "$ROOT/scripts/cluster.sh" "$@"; }
 
 # go runs in the checkout unless the page has a module, and installs into the scratch folder. With the flags of make build
 # it has little left to compile.

@@ -3,6 +3,7 @@
 import os
 import re
 import signal
+import socket
 import subprocess
 import time
 from pathlib import Path
@@ -16,6 +17,7 @@ SERVE = re.compile(r"(\w+=\S+ )*samsa serve\b(?!.* --check)", re.S)
 ADDRESS = re.compile(r"(?:127\.0\.0\.1|localhost):(\d+)")
 # The ports that pages name, and where the broker's log tells the free ones that it took in their place.
 PORTS = {"9092": r"msg=serving address=(127\.0\.0\.1:\d+)", "9644": r'over HTTP" address=(127\.0\.0\.1:\d+)'}
+CLUSTER_PORTS = 30  # what scripts/cluster.sh takes, from 9092 on
 
 
 class Terminal:
@@ -33,6 +35,10 @@ class Terminal:
         path.write_text(self.relocated(text), "utf-8")
 
     def run(self, command: Command) -> None:
+        if command.text.startswith("scripts/cluster.sh up") and not self.has_cluster():
+            self.stop(command.line)
+            first = free_ports(CLUSTER_PORTS)
+            self.addresses = {str(9092 + i): f"127.0.0.1:{first + i}" for i in range(CLUSTER_PORTS)}
         if command.text == "stop":
             self.stop(command.line)
         elif SERVE.match(command.text):
@@ -73,10 +79,16 @@ class Terminal:
     def close(self) -> None:
         if self.broker:
             kill(self.broker)
+        if self.has_cluster():
+            wait(self.start("scripts/cluster.sh down --delete", self.folder / "command.log"))
+
+    def has_cluster(self) -> bool:
+        return (self.folder / "build/cluster/cluster.id").exists()
 
     def start(self, text: str, output: Path) -> subprocess.Popen[bytes]:
         env = {name: value for name, value in os.environ.items() if not name.startswith("SAMSA_")}
         env |= {"ROOT": str(ROOT), "PATH": f"{ROOT}/bin:{env['PATH']}", "SAMSA_BOOTSTRAP": self.address("9092")}
+        env["CLUSTER_PORT"] = self.address("9092").partition(":")[2]
         script = '. "$ROOT/scripts/docs/setup.sh"\n' + self.relocated(text)
         with output.open("wb") as out:
             return subprocess.Popen(
@@ -97,6 +109,20 @@ class Terminal:
         for port, address in self.addresses.items():
             text = text.replace(address, f"127.0.0.1:{port}")
         return text
+
+
+def free_ports(count: int) -> int:
+    """The first of so many in a row, below those that the system gives to clients: none is taken while its node is down."""
+    start = int(os.environ.get("CLUSTER_PORTS", "14000"))
+    return next(first for first in range(start, start + 2000, count) if all(map(is_free, range(first, first + count))))
+
+
+def is_free(port: int) -> bool:
+    try:
+        socket.create_server(("127.0.0.1", port)).close()
+    except OSError:
+        return False
+    return True
 
 
 def wait(process: subprocess.Popen[bytes]) -> int:
