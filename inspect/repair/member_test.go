@@ -40,7 +40,7 @@ func ofMember(t *testing.T) (*vfs.Mem, Options) {
 	}
 	testarchive.Unpack(t, fsys, "../../internal/adopt/solo/testdata/broker.tar.zst", "/broker")
 	rename(t, fsys, "/broker/__cluster_metadata-0", "/data/__cluster_metadata-0")
-	offsets, times, err := indexContent(fsys, metadataSegment, 0) // trimmed, as after an orderly stop
+	offsets, times, err := indexContent(fsys, metadataSegment, 0) // those in the archive are sparse, and not unpacked
 	if err != nil {
 		t.Fatal(err)
 	}
