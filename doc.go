@@ -1,4 +1,4 @@
-// Package samsa is a Kafka broker to import: one node, durable, on Apache Kafka's own files.
+// Package samsa is a Kafka broker to import: durable, alone or in a cluster, on Apache Kafka's own files.
 //
 // # What it owns
 //

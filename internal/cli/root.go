@@ -110,7 +110,7 @@ properties: --command-config FILE, or SAMSA_COMMAND_CONFIG.`,
 		return root
 	}
 	grouped("broker", newSecureCommand(), newFormatCommand())
-	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand())
+	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newReplicasCommand(), newClusterCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand())
 	grouped("offline", newDumpCommand(), newVerifyCommand(), newExplainCommand(), newRepairCommand(), newScrubCommand(), newAdoptCommand())
 	root.AddCommand(newVersionCommand())
 	helpSaysWhatIsUnknown(root)

@@ -94,7 +94,7 @@ func TestWhatClientsLeaveBehind(t *testing.T) {
 	s := site{shell{t, b.Addr()}, dir, b.HTTPAddr(), filepath.Join(dir, "samsa-client-admin.properties")}
 	s.does("acls add \x1b[2J"+strings.Repeat("x", 2000)+" -t t -o read", exitOK)
 
-	trust, err := keys.OpenClient(s.settings().get)
+	trust, err := keys.OpenClient(s.settings().Get)
 	noError(t, err)
 	web := http.Client{Transport: &http.Transport{TLSClientConfig: trust.Config("127.0.0.1")}}
 	resp, err := web.Get("https://admin:SECRET@" + s.http + "/metrics")
@@ -103,9 +103,9 @@ func TestWhatClientsLeaveBehind(t *testing.T) {
 
 	old, next := filepath.Join(dir, layout.BrokerKeyFile), filepath.Join(t.TempDir(), "next.pem")
 	noError(t, os.Link(old, next))
-	options, err := s.settings().options(time.Minute)
+	dialer, err := s.settings().Dialer(clientID, time.Minute)
 	noError(t, err)
-	adm, err := kadm.NewOptClient(append(options, kgo.SeedBrokers(s.addr))...)
+	adm, err := kadm.NewOptClient(append(clientOptions(dialer), kgo.SeedBrokers(s.addr))...)
 	noError(t, err)
 	answers, err := adm.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{
 		{Name: "listener.name.sasl_ssl.ssl.keystore.location", Value: &next}, {Name: "listener.name.other.ssl.key.password", Value: new("SECRET")},

@@ -166,7 +166,7 @@ func TestTokenForAClientsSecret(t *testing.T) {
 func TestHTTPHasTheSameKeysAndUsers(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	trust, err := keys.OpenClient(s.settings().get)
+	trust, err := keys.OpenClient(s.settings().Get)
 	noError(t, err)
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: trust.Config("127.0.0.1")}}
 	get := func(before, page string, want int) string {
@@ -235,7 +235,7 @@ func TestSecureADirectoryWithData(t *testing.T) {
 	noError(t, os.Rename(dir, dir+"-moved"))
 	s := serveSecured(t, dir+"-moved")
 	s.equal(s.does("consume t --to end", exitOK), "kept\n")
-	options, err := login.ClientOptions(s.settings().get("sasl.jaas.config"))
+	options, err := login.ClientOptions(s.settings().Get("sasl.jaas.config"))
 	if noError(t, err); strings.Contains(printed, options["password"]) {
 		t.Error("the password was printed")
 	}

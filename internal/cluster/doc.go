@@ -3,7 +3,8 @@
 // # What it owns
 //
 // Observer follows the metadata log and so knows the active controller. Member registers, sends heartbeats, leaves in order, and
-// asks the controller for what only it may decide. Brokers reaches the other brokers. Nothing is decided in here.
+// asks the controller for what only it may decide. Brokers reaches the other brokers. Watcher follows for a command.
+// Nothing is decided in here.
 //
 // # Data in and out
 //

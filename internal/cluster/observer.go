@@ -206,20 +206,3 @@ func askController[R kmsg.Response](ctx context.Context, ob *Observer, w way, re
 		}
 	}
 }
-
-// Quorum returns the active controller's view of who has how much of the log.
-func (ob *Observer) Quorum(ctx context.Context) (*kmsg.DescribeQuorumResponseTopicPartition, error) {
-	line := peer.Line{Dialer: ob.o.Dialer}
-	defer line.Close()
-	req := &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: metadata.TopicName, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}}
-	resp, err := askController(ctx, ob, &line, req, func(r *kmsg.DescribeQuorumResponse) int16 {
-		if len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 || r.Topics[0].Partitions[0].ErrorCode != 0 {
-			return cmp.Or(r.ErrorCode, kerr.NotController.Code)
-		}
-		return r.ErrorCode
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &resp.Topics[0].Partitions[0], nil
-}

@@ -62,7 +62,7 @@ func (ob *Observer) fetch(address string) error {
 // checkStranger ends a start that has the address of something else. A node that runs goes on looking.
 func (ob *Observer) checkStranger(address string, code int16) (err error) {
 	if _, isController := ob.line.Versions()[kmsg.FetchSnapshot.Int16()]; !isController {
-		err = fmt.Errorf("%s is a broker's listener, not a controller's", address)
+		err = fmt.Errorf("%s: %w", address, ErrBroker)
 	} else if code == kerr.InconsistentClusterID.Code {
 		err = fmt.Errorf("the log directories are formatted for cluster %s, and the controller at %s belongs to another", ob.o.Metadata.Image().ClusterID, address)
 	}

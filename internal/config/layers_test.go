@@ -185,7 +185,7 @@ func TestLoadWarnsAndRefuses(t *testing.T) {
 	}
 	for key, value := range map[string]string{
 		"authorizer.class.name": "A", "create.topic.policy.class.name": "P", "alter.config.policy.class.name": "P", "client.quota.callback.class": "Q",
-		"principal.builder.class": "B", "process.roles": "broker", "controller.quorum.voters": "2@h:1", "remote.log.storage.system.enable": "true",
+		"principal.builder.class": "B", "process.roles": "controller", "controller.quorum.voters": "2@h:1", "remote.log.storage.system.enable": "true",
 	} {
 		if _, _, err := Load(map[string]string{key: value, "node.id": "1"}); err == nil || !strings.Contains(err.Error(), "not supported yet") || !strings.Contains(err.Error(), key) {
 			t.Errorf("%s=%s: %v", key, value, err)

@@ -18,14 +18,24 @@ func (l Layers) BrokerOnly() bool {
 }
 
 // Controllers are the addresses at which to look for the active controller.
-func (l Layers) Controllers() (addresses []string) {
-	for _, entry := range slices.Concat(l.List("controller.quorum.bootstrap.servers"), l.List("controller.quorum.voters")) {
-		// An id or a listener's name may stand before the address.
-		if host, port, err := splitHostPort(entry[strings.LastIndexAny(entry, "@/")+1:]); err == nil {
-			addresses = append(addresses, net.JoinHostPort(host, strconv.Itoa(int(port))))
-		}
-	}
+func (l Layers) Controllers() []string {
+	addresses, _ := ControllerAddresses(slices.Concat(l.List("controller.quorum.bootstrap.servers"), l.List("controller.quorum.voters"))) // checked when they were loaded
 	return addresses
+}
+
+// ControllerAddresses reads entries as host:port; an id or a listener's name may stand before each.
+func ControllerAddresses(entries []string) (addresses []string, err error) {
+	for _, entry := range entries {
+		if entry = strings.TrimSpace(entry); entry == "" {
+			continue
+		}
+		host, port, err := splitHostPort(entry[strings.LastIndexAny(entry, "@/")+1:])
+		if err != nil {
+			return nil, err
+		}
+		addresses = append(addresses, net.JoinHostPort(host, strconv.Itoa(int(port))))
+	}
+	return addresses, nil
 }
 
 func checkMember(l Layers) error {

@@ -43,6 +43,8 @@ type Options struct {
 	RequestTimes *RequestTimes
 	// Authorizer, if there is one, adds /refusals.
 	Authorizer *acl.Authorizer
+	// Replicas, for a member of a cluster, adds /replicas. It returns nil until the node serves.
+	Replicas func() *Replicas
 }
 
 // Start serves the pages about n on l, which it takes over.
@@ -91,6 +93,10 @@ func Handler(n Node, o Options) http.Handler {
 	if o.Authorizer != nil {
 		handleRefusals(mux, registry, o.Authorizer)
 	}
+	if o.Replicas != nil {
+		registry.MustRegister(replicaView(o.Replicas))
+		mux.Handle("GET /replicas", replicaView(o.Replicas))
+	}
 	if o.Profiles {
 		handleProfiles(mux)
 	}
@@ -123,4 +129,12 @@ func reply(w http.ResponseWriter, code int, h health) {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
 	_ = e.Encode(h) // the peer has gone; there is nobody to tell
+}
+
+func sendJSON(w http.ResponseWriter, v any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	if err := json.NewEncoder(w).Encode(v); err != nil {
+		panic(http.ErrAbortHandler) // the reader has gone
+	}
 }

@@ -24,10 +24,11 @@ type metrics struct {
 	openFiles, maxOpenFiles, taskRuns, taskFailed, taskLast *prometheus.Desc
 }
 
+func desc(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc("samsa_"+name, help, labels, nil)
+}
+
 func newMetrics(n Node) *metrics {
-	desc := func(name, help string, labels ...string) *prometheus.Desc {
-		return prometheus.NewDesc("samsa_"+name, help, labels, nil)
-	}
 	return &metrics{
 		n:               n,
 		coordinators:    newCoordinatorMetrics(desc),

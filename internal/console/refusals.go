@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/json"
 	"net/http"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -18,10 +17,6 @@ func handleRefusals(mux *http.ServeMux, registry *prometheus.Registry, a *acl.Au
 		}, func() float64 { return float64(a.Refused(t)) }))
 	}
 	mux.HandleFunc("GET /refusals", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		w.Header().Set("Cache-Control", "no-store")
-		if err := json.NewEncoder(w).Encode(map[string][]acl.Refusal{"refusals": a.Refusals()}); err != nil {
-			panic(http.ErrAbortHandler) // the reader has gone
-		}
+		sendJSON(w, map[string][]acl.Refusal{"refusals": a.Refusals()})
 	})
 }

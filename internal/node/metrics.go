@@ -27,10 +27,14 @@ func (n *Node) openConsole(ctx context.Context) error {
 		return fmt.Errorf("samsa.http.listen=%s: %w", addr, err)
 	}
 	n.times = console.NewRequestTimes()
-	n.console = console.Start(l, view{n}, console.Options{
+	o := console.Options{
 		Profiles: n.layers(nil).Bool("samsa.http.profiles"), MaxConnections: n.descriptors().console, RequestTimes: n.times,
 		Authorizer: n.authorizer, Guard: n.guard,
-	})
+	}
+	if n.isMember() {
+		o.Replicas = n.showReplicas
+	}
+	n.console = console.Start(l, view{n}, o)
 	n.undos = append(n.undos, func() { _ = n.console.Close(context.WithoutCancel(ctx)) })
 	n.log.Info("serving health and metrics over HTTP", "address", l.Addr().String())
 	return nil
@@ -223,4 +227,24 @@ func (n *Node) countShares() console.ShareCounts {
 		LettersWritten: l.Written, LettersLost: l.Lost, LetterRequests: l.Requests, LetterFailures: l.Failed,
 		Sessions: m.Sessions, Partitions: m.Partitions, InFlight: m.InFlight, Acquired: m.Acquired, Expired: m.Expired, Acknowledged: m.Acknowledged,
 	}
+}
+
+// showReplicas is what the console shows of the cluster.
+func (n *Node) showReplicas() *console.Replicas {
+	if !n.ready.Load() {
+		return nil
+	}
+	image, progress := n.store.Image(), n.observer.Progress()
+	self := image.Brokers[n.nodeID()]
+	r := &console.Replicas{
+		Broker: n.nodeID(), Fenced: self == nil || self.Fenced, Controller: progress.Controller, ControllerSilence: time.Since(progress.Heard).Seconds(),
+		MetadataOffset: int64(image.Offset), Partitions: image.Reports(n.current().Int("min.insync.replicas")),
+	}
+	r.ISRShrinks, r.ISRExpands = n.replicas.ISRChanges()
+	for i, report := range r.Partitions {
+		if p, err := n.replicas.Partition(report.Topic, report.Partition); err == nil {
+			r.Partitions[i].Lag = p.Lag()
+		}
+	}
+	return r
 }

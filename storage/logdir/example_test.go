@@ -42,3 +42,24 @@ func ExampleManager_Retain() {
 	fmt.Println("the log starts at", m.Log(orders).LogStartOffset())
 	// Output: the log starts at 1
 }
+
+// Cut the end of a managed log, as a follower does that has more than its leader.
+func ExampleManager_Truncated() {
+	disk, orders := vfs.NewMem(), record.TopicPartition{Topic: "orders"}
+	check(logdir.Format(disk, "/data", checkpoint.MetaProperties{Version: 1, ClusterID: "MkU3OEVBNTcwNTJENDM2Qg", NodeID: 1}))
+	m, err := logdir.Open(logdir.Options{FS: disk, Dirs: []string{"/data"}})
+	check(err)
+	defer m.Close()
+	check(m.Load(context.Background(), func(record.TopicPartition, record.UUID) (storage.Config, bool) { return storage.DefaultConfig(), true }))
+	l, _, err := m.Create(orders, record.UUID{1}, storage.DefaultConfig(), record.UUID{})
+	check(err)
+	b := record.NewBuilder(record.DefaultBuilderOptions())
+	b.Append(1_700_000_000_000, nil, []byte("never committed"), nil)
+	_, err = l.Append(b.Build(), storage.AppendOptions{})
+	check(err)
+
+	check(l.TruncateTo(0))
+	check(m.Truncated(orders))
+	fmt.Println("the log ends at", l.LogEndOffset())
+	// Output: the log ends at 0
+}

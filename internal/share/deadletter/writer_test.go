@@ -87,12 +87,12 @@ func TestQueuesThatCannotBeUsed(t *testing.T) {
 		queue Queue
 		topic Topic
 	}{
-		"none":        {Queue{}, Topic{2, true}},
-		"inner":       {Queue{Topic: "__q"}, Topic{2, true}},
-		"not enabled": {Queue{Topic: "q"}, Topic{2, false}},
-		"prefix":      {Queue{Topic: "q", Prefix: "dlq."}, Topic{2, true}},
-		"missing":     {Queue{Topic: "other"}, Topic{2, true}},
-		"not created": {Queue{Topic: "other", Create: true}, Topic{2, true}},
+		"none":        {Queue{}, Topic{Partitions: 2, Enabled: true}},
+		"inner":       {Queue{Topic: "__q"}, Topic{Partitions: 2, Enabled: true}},
+		"not enabled": {Queue{Topic: "q"}, Topic{Partitions: 2, Enabled: false}},
+		"prefix":      {Queue{Topic: "q", Prefix: "dlq."}, Topic{Partitions: 2, Enabled: true}},
+		"missing":     {Queue{Topic: "other"}, Topic{Partitions: 2, Enabled: true}},
+		"not created": {Queue{Topic: "other", Create: true}, Topic{Partitions: 2, Enabled: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t, 1<<20)
