@@ -79,6 +79,9 @@ func (l *Log) Write(in *Incoming, o AppendOptions) (AppendInfo, error) {
 		return l.nothing(), err
 	}
 	info, err := l.locked(&a)
+	if err != nil && o.Origin == Replication && a.first >= l.LogEndOffset() {
+		l.epochs.ForgetFrom(l.LogEndOffset()) // or the next try would begin an earlier epoch anew
+	}
 	if err == nil && !info.Duplicate {
 		l.noteUnit(&a)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func newFormatCommand() *cobra.Command {
-	var settings serveOptions
+	settings := serveOptions{refusal: "nothing was formatted"}
 	var clusterID string
 	cmd := &cobra.Command{
 		Use:   "format --config FILE --cluster-id ID",

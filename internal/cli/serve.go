@@ -37,6 +37,8 @@ type serveOptions struct {
 	check       bool
 	tls         bool
 	securing    secureOptions
+	// refusal begins the error about bad settings, if they were not for a start.
+	refusal string
 }
 
 func newServeCommand() *cobra.Command {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,7 +18,7 @@ func (o *serveOptions) brokerConfig(environ []string) (samsa.Config, []config.Wa
 		return samsa.Config{}, nil, err
 	}
 	if err := config.Refuse(given); err != nil {
-		return samsa.Config{}, nil, fmt.Errorf("the broker did not start: %w", err)
+		return samsa.Config{}, nil, fmt.Errorf("%s: %w", cmp.Or(o.refusal, "the broker did not start"), err)
 	}
 	props := make(map[string]string, len(given))
 	for name, g := range given {

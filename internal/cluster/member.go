@@ -90,9 +90,17 @@ func (m *Member) register(ctx context.Context) error {
 			m.o.Logger.Info("waiting for the session of the last broker with this node.id to end")
 		}
 		if !peer.Pause(ctx, m.settings.HeartbeatInterval/4) {
-			return fmt.Errorf("another broker runs with this node.id (%w)", ctx.Err())
+			return untimed(ctx, errors.New("another broker runs with this node.id"))
 		}
 	}
+}
+
+// untimed is why, unless ctx was cancelled and has not run out.
+func untimed(ctx context.Context, why error) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return ctx.Err()
+	}
+	return why
 }
 
 func (m *Member) registration() *kmsg.BrokerRegistrationRequest {

@@ -119,7 +119,7 @@ func (ob *Observer) Await(ctx context.Context, good func(*metadata.Image) bool) 
 	defer cancel()
 	p, err := ob.progress.await(ctx, func(p Progress) bool { return p.CaughtUp && good(ob.o.Metadata.Image()) })
 	if errors.Is(err, context.DeadlineExceeded) && p.Trouble != nil {
-		return fmt.Errorf("no active controller was found at %s: %w", strings.Join(ob.o.Controllers, ", "), p.Trouble)
+		return fmt.Errorf("no active controller was found at %s: %s", strings.Join(ob.o.Controllers, ", "), p.Trouble.Error()) // as text: hints for clients do not fit
 	}
 	return err
 }

@@ -33,6 +33,9 @@ func (ob *Observer) fetch(address string) error {
 	if err := ob.checkStranger(address, resp.ErrorCode); err != nil {
 		return err
 	}
+	if resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code {
+		return elsewhere{error: peer.ErrNoClusterAction}
+	}
 	if resp.ErrorCode != 0 || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return elsewhere{error: cmp.Or(kerr.ErrorForCode(resp.ErrorCode), errShape)}
 	}

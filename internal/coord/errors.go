@@ -18,6 +18,8 @@ var (
 	// ErrNotAvailable means that the operation may work in a moment: too few replicas, a full queue, a
 	// coordinator that is shutting down, or records that were written but not committed in time.
 	ErrNotAvailable = errors.New("the coordinator is not available")
+	// ErrUncommitted comes with ErrNotAvailable when the records are written and applied, and may yet be committed.
+	ErrUncommitted = errors.New("not committed in time")
 	// ErrTooLarge means that the records of the operation do not fit into one batch of the partition.
 	ErrTooLarge = errors.New("the operation's records do not fit into one batch")
 	// ErrBug means that the machine panicked (COORD-9).
@@ -44,3 +46,6 @@ func appendError(err error, host func(error) error) error {
 	}
 	return fmt.Errorf("%w: %w", ErrNotCoordinator, err)
 }
+
+// Unwritten reports whether the records of an operation that ended with err have left no trace in the machine or the log.
+func Unwritten(err error) bool { return err != nil && !errors.Is(err, ErrUncommitted) }

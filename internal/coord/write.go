@@ -242,5 +242,5 @@ func (s *shard[M]) committed(offset record.Offset) bool {
 
 // errTimedOut is what completions get whose records were not committed in time.
 func errTimedOut(offset record.Offset) error {
-	return fmt.Errorf("%w: offset %d was not committed in time", ErrNotAvailable, offset)
+	return fmt.Errorf("%w: offset %d was %w", ErrNotAvailable, offset, ErrUncommitted)
 }

@@ -50,6 +50,9 @@ func (m *machine) joinedConsumers(g *consumerGroup, j *joining, x *consumer.Memb
 	if err != nil {
 		g.refresh = true
 		j.answer.give(joinFailed(j.memberID, code(err)))
+		if stays := g.Members.Get(x.ID); stays != nil && m.consumerOf(g.ID) == g {
+			m.watchMember(g, stays)
+		}
 		return coord.None()
 	}
 	r := joinFailed(x.ID, 0)

@@ -101,6 +101,10 @@ func (m *machine) consumerHeartbeat(c Caller, req *beatRequest, a *answer[*beatR
 	m.sendAway(m.classicOf(req.Group))
 	group := strings.Clone(req.Group)
 	return coord.Result{Records: append(before, change.Records...), Done: func(err error) coord.Result {
+		if !coord.Unwritten(err) {
+			m.beaten(group, id)
+			m.noteRights(m.consumerOf(group), beaten.Member, c.Rights)
+		}
 		if err != nil {
 			if g != nil {
 				g.refresh = true
@@ -108,8 +112,6 @@ func (m *machine) consumerHeartbeat(c Caller, req *beatRequest, a *answer[*beatR
 			a.give(beatFailed(code(err)))
 			return coord.None()
 		}
-		m.beaten(group, id)
-		m.noteRights(m.consumerOf(group), beaten.Member, c.Rights)
 		a.give(m.beatAnswer(group, beaten))
 		return coord.None()
 	}}

@@ -44,6 +44,9 @@ func (m *machine) joinNewGroup(j *joining, old group) coord.Result {
 		if err != nil {
 			m.env.logger.Warn("cannot record a new group", "group", g.id, "err", err)
 			g.answerAll(code(err))
+			if !coord.Unwritten(err) {
+				old = nil // its tombstones stand
+			}
 			m.takeBack(g, old)
 			j.answer.replace(joinFailed("", code(err)))
 		}
@@ -195,8 +198,8 @@ func (m *machine) rejoinStatic(g *classicGroup, j *joining, oldID string) coord.
 
 // staticStored answers a static member whose new id was written, or puts the old one back.
 func (m *machine) staticStored(g *classicGroup, j *joining, x *member, before member, leaderBefore string, err error) {
-	if g.byID[x.id] != x {
-		return // replaced or removed meanwhile, and answered
+	if g.byID[x.id] != x || x.join != j.answer {
+		return // replaced, removed or rebalanced meanwhile, and answered
 	}
 	if err != nil {
 		m.env.logger.Warn("cannot record the new id of a static member, its old one stays", "group", g.id, "member", x.id, "err", err)

@@ -69,7 +69,7 @@ func (m *machine) toClassic(g *consumerGroup, without string, done func(error)) 
 	return coord.Result{Records: records, Done: func(err error) coord.Result {
 		done(err)
 		classic := m.classicOf(g.ID)
-		if err != nil || classic == nil || classic.state != Stable {
+		if coord.Unwritten(err) || classic == nil || classic.state != Stable {
 			return coord.None()
 		}
 		m.env.logger.Info("a consumer group becomes a classic group", "group", g.ID, "generation", classic.generation, "members", len(classic.members))

@@ -82,18 +82,18 @@ func (m *machine) shareHeartbeat(c Caller, req *shareRequest, a *answer[*shareRe
 		g.refresh = false
 	}
 	return coord.Result{Records: change.Records, Done: func(err error) coord.Result {
+		if g := m.shareOf(id); g != nil && g.Members.Get(beaten.Member.ID) != nil { // also after an error: see coord.ErrUncommitted
+			m.watchShare(g, beaten.Member.ID)
+			if beaten.Begin != nil && err == nil {
+				m.beginShares(g, beaten.Begin)
+			}
+		}
 		if err != nil {
 			if g != nil {
 				g.refresh = true
 			}
 			a.give(shareFailed(code(err)))
 			return coord.None()
-		}
-		if g := m.shareOf(id); g != nil && g.Members.Get(beaten.Member.ID) != nil {
-			m.watchShare(g, beaten.Member.ID)
-			if beaten.Begin != nil {
-				m.beginShares(g, beaten.Begin)
-			}
 		}
 		a.give(m.shareAnswer(id, beaten))
 		return coord.None()

@@ -45,6 +45,10 @@ func (s *Service) whenIdle(ctx context.Context, run func() (idle <-chan struct{}
 
 // beginShares has the share coordinator begin states, while the shard goes on.
 func (m *machine) beginShares(g *shareGroup, req *kmsg.InitializeShareGroupStateRequest) {
+	// Every heartbeat asks while the records of the first wait for followers, and a second beginning would wipe the state.
+	if !share.Spare(req, g.busy.Plus(g.Partitions.Initialized)) {
+		return
+	}
 	g.occupy(share.InBeginning(req))
 	m.env.beginShares(req)
 }
@@ -53,6 +57,7 @@ func (m *machine) beginShares(g *shareGroup, req *kmsg.InitializeShareGroupState
 func (s *Service) beginStates(req *kmsg.InitializeShareGroupStateRequest) {
 	s.background.Go(func() {
 		answer := s.o.Persister.InitializeState(s.ctx, req)
+		share.FailWholeTopics(answer)
 		// A shard that has ended meanwhile is another node's, or was read again: the next heartbeat there begins anew.
 		_ = s.submit(req.GroupID, coord.Op[*machine]{Patient: true, Run: func(m *machine) coord.Result {
 			return m.sharesBegun(req, answer, func(error) {})

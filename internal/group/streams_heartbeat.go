@@ -121,15 +121,15 @@ func (m *machine) streamsHeartbeat(c Caller, req *tasksRequest, a *answer[stream
 		r.EndpointInformationEpoch = live.EndpointEpoch
 	}
 	return coord.Result{Records: append(before, change.Records...), Done: func(err error) coord.Result {
+		if g := m.streamsOf(id); g != nil && g.Members.Get(beaten.Member.ID) != nil { // also after an error: see coord.ErrUncommitted
+			m.watchTasks(g, g.Members.Get(beaten.Member.ID))
+		}
 		if err != nil {
 			if g != nil {
 				g.refresh = true
 			}
 			a.give(tasksFailed(code(err)))
 			return coord.None()
-		}
-		if g := m.streamsOf(id); g != nil && g.Members.Get(beaten.Member.ID) != nil {
-			m.watchTasks(g, g.Members.Get(beaten.Member.ID))
 		}
 		a.give(streamsBeat{r, beaten.Missing})
 		return coord.None()

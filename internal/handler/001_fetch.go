@@ -268,6 +268,7 @@ func (f *fetchCall) fail(res *fetchResult, part *replica.Partition, err error) {
 	case errors.Is(err, replica.ErrNotLeader) || errors.Is(err, replica.ErrFencedLeaderEpoch):
 		res.leader, res.epoch = presentLeader(f.image, part, res.part.id, res.part.partition)
 	case errors.Is(err, replica.ErrUnknownLeaderEpoch): // the client has heard of an election first
+	case f.replica >= 0 && res.code == kerr.KafkaStorageError.Code && part.Log() != nil && part.Log().Err() != nil: // the directory's failure was logged
 	case errors.Is(err, storage.ErrOffsetOutOfRange):
 		f.h.deps.Logger.Debug("fetch outside the log", "client", f.r.Client.Addr, "client_id", f.r.ClientID, "topic", res.part.topic, "partition", res.part.partition, "offset", res.part.offset, "err", err)
 	case errors.Is(err, errNegativeLimit):

@@ -54,7 +54,10 @@ func (c *produceCall) verifyTxn(ctx context.Context, batches []produced) {
 	var asked []partitionKey
 	for i := range batches {
 		b := &batches[i]
-		if !b.Header.IsTransactional() || b.err != nil || b.part.CheckLeads() != nil {
+		if !b.Header.IsTransactional() || b.err != nil {
+			continue
+		}
+		if b.err = b.part.CheckLeads(); b.err != nil { // also if it is elected before the write, which would lack its guard
 			continue
 		}
 		if v.ProducerID != record.NoProducerID && v.ProducerID != b.Header.ProducerID {

@@ -159,6 +159,11 @@ func (n *Node) replication() *replica.Cluster {
 	return &replica.Cluster{
 		BrokerEpoch: n.member.Epoch(), Image: n.store.Image, Settings: func() replica.Settings { return replicaSettings(n.current()) },
 		Line: n.brokers.Line, AlterPartition: n.member.AlterPartition, Advanced: n.advanced,
+		TakeDamage: func(tp record.TopicPartition) (record.Offset, bool) {
+			from, _ := n.damage.LoadAndDelete(tp)
+			offset, ok := from.(record.Offset)
+			return offset, ok
+		},
 	}
 }
 

@@ -50,6 +50,8 @@ type Node struct {
 	// opened is dirs for goroutines that look while the node comes up.
 	opened atomic.Pointer[logdir.Manager]
 
+	// damage has the first unreadable offset of logs, by partition.
+	damage sync.Map
 	// authorizer is nil without authorizer.class.name.
 	authorizer *acl.Authorizer
 

@@ -88,6 +88,9 @@ func (n *Node) producerExpiry() time.Duration {
 
 // observeLog turns what happens to a log into a line; a warning if somebody should look into it.
 func (n *Node) observeLog(e storage.Event) {
+	if e.Kind == storage.DamageKept {
+		n.damage.LoadOrStore(e.TopicPartition, e.From)
+	}
 	worrying := []storage.EventKind{storage.DamageKept, storage.SegmentsDropped, storage.RetentionHeld, storage.EpochsRebuilt, storage.TopicIDRestored}
 	if slices.Contains(worrying, e.Kind) || e.Unit != 0 {
 		n.log.Warn(e.String())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"strconv"
 	"time"
@@ -19,8 +20,9 @@ type Dialer struct {
 	// Timeout bounds the making of a connection; 0: nothing does.
 	Timeout time.Duration
 	// Login is nil without SASL, keys without TLS.
-	Login sasl.Mechanism
-	keys  *keys.Client
+	Login    sasl.Mechanism
+	keys     *keys.Client
+	protocol string
 }
 
 // HandshakeError is a TLS handshake that failed on an open connection.
@@ -43,6 +45,11 @@ func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, e
 		return conn, err
 	}
 	return nil, HandshakeError{err}
+}
+
+// doubt adds to the failure of a first contact what may be its cause.
+func (d *Dialer) doubt(err error) error {
+	return fmt.Errorf("%w (if the node runs: is %s its listener's security protocol, and are the keys right?)", err, d.protocol)
 }
 
 // Address joins a host and a port.

@@ -23,6 +23,9 @@ import (
 // ErrNotServed is a request of a kind that the listener at the other end does not have.
 var ErrNotServed = errors.New("the listener does not serve it")
 
+// ErrNoClusterAction is what a refusal for lack of rights means between nodes.
+var ErrNoClusterAction = errors.New("the principal lacks CLUSTER_ACTION on the cluster: give it that ACL, or add it to super.users of all nodes")
+
 // Line is a connection that is made when it is needed.
 type Line struct {
 	// Dialer is asked for each connection, so that new keys come into use.
@@ -70,14 +73,16 @@ func (l *Line) connect(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	if l.conn, err = d.Dial(ctx, "tcp", address); err != nil {
+	if l.conn, err = d.Dial(ctx, "tcp", address); errors.As(err, new(HandshakeError)) {
+		return d.doubt(err)
+	} else if err != nil {
 		return err
 	}
 	l.address, l.format = address, kmsg.NewRequestFormatter(kmsg.FormatterClientID(d.ClientID))
 	l.versions = map[int16]int16{kmsg.ApiVersions.Int16(): 0}
 	resp, err := l.exchange(ctx, kmsg.NewPtrApiVersionsRequest())
 	if err != nil {
-		return err
+		return d.doubt(err)
 	}
 	for _, api := range resp.(*kmsg.ApiVersionsResponse).ApiKeys {
 		l.versions[api.ApiKey] = api.MaxVersion
@@ -104,7 +109,7 @@ func (l *Line) logIn(ctx context.Context, m sasl.Mechanism) error {
 		}
 		r := resp.(*kmsg.SASLAuthenticateResponse)
 		if r.ErrorCode != 0 {
-			return kerr.ErrorForCode(r.ErrorCode)
+			return fmt.Errorf("the login by %s was refused, %.200q: %w", m.Name(), *cmp.Or(r.ErrorMessage, new("")), kerr.ErrorForCode(r.ErrorCode))
 		}
 		if r.SessionLifetimeMillis > 0 {
 			l.renew = began.Add(millis.Duration(r.SessionLifetimeMillis) / 10 * 8)

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// mostLines bounds the requests that are under way to one address.
+	// mostLines bounds the requests of one errand that are under way.
 	mostLines = 32
 	// longestIdle is well below connections.max.idle.ms, after which the other side hangs up.
 	longestIdle = time.Minute
@@ -21,9 +21,15 @@ type Pool struct {
 	Dialer func() (*Dialer, error)
 
 	mu     sync.Mutex
-	slots  map[string]chan struct{}
+	slots  map[errand]chan struct{}
 	idle   []idleLine // the oldest first
 	closed bool
+}
+
+// errand is an API at an address. Those that are slow do not hold up the others.
+type errand struct {
+	address string
+	key     int16
 }
 
 type idleLine struct {
@@ -33,7 +39,7 @@ type idleLine struct {
 
 // Ask is Line.Ask, but the response is the caller's own.
 func (p *Pool) Ask(ctx context.Context, address string, req kmsg.Request) (kmsg.Response, error) {
-	slots := p.slotsOf(address)
+	slots := p.slotsOf(errand{address, req.Key()})
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
@@ -53,16 +59,16 @@ func (p *Pool) Ask(ctx context.Context, address string, req kmsg.Request) (kmsg.
 	return resp, err
 }
 
-func (p *Pool) slotsOf(address string) chan struct{} {
+func (p *Pool) slotsOf(e errand) chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.slots == nil {
-		p.slots = map[string]chan struct{}{}
+		p.slots = map[errand]chan struct{}{}
 	}
-	if p.slots[address] == nil {
-		p.slots[address] = make(chan struct{}, mostLines)
+	if p.slots[e] == nil {
+		p.slots[e] = make(chan struct{}, mostLines)
 	}
-	return p.slots[address]
+	return p.slots[e]
 }
 
 func (p *Pool) take(address string) *Line {

@@ -73,7 +73,7 @@ func BrokerDialer(l config.Layers, e config.Endpoint, mechanism string) (*Dialer
 }
 
 func (s Settings) dialer(clientID string, timeout time.Duration, jaas Settings) (d *Dialer, err error) {
-	d = &Dialer{ClientID: clientID, Timeout: timeout}
+	d = &Dialer{ClientID: clientID, Timeout: timeout, protocol: s.Protocol()}
 	if s.HasTLS() {
 		if d.keys, err = keys.OpenClient(s.Get); err != nil {
 			return nil, err

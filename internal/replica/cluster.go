@@ -26,6 +26,8 @@ type Cluster struct {
 	Line func(broker int32) Line
 	// AlterPartition asks the controller; an error is one of the whole request.
 	AlterPartition func(context.Context, []kmsg.AlterPartitionRequestTopic) (*kmsg.AlterPartitionResponse, error)
+	// TakeDamage returns, once, the first offset of a log that the start could not read.
+	TakeDamage func(record.TopicPartition) (record.Offset, bool)
 	// Advanced hears that the high watermark of a partition that is led here has moved. It must not block.
 	Advanced func(record.TopicPartition)
 }

@@ -1,12 +1,15 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
@@ -64,16 +67,41 @@ func (p *Partition) cut(truncate func(record.Offset) error, to record.Offset) er
 	if err := truncate(to); err != nil {
 		return err
 	}
-	if err := p.cluster.dirs.Truncated(p.tp); err != nil {
-		p.log.Fail(err) // it must not grow under checkpoints that tell of other records
-		return err
-	}
+	p.cutUntold = true
 	if to < before.HighWatermark && before.LogStartOffset < before.HighWatermark {
 		p.cluster.logger.Warn("committed records are cut, since the leader does not have them: it was elected uncleanly", "partition", p.tp, "from", to, "to", before.HighWatermark)
 	} else if to != before.LogEndOffset {
 		p.cluster.logger.Info("a replica goes on where its leader's log does", "partition", p.tp, "end", before.LogEndOffset, "new_end", to)
 	}
-	return nil
+	return p.tellCut()
+}
+
+// tellCut must have succeeded before a log that was cut grows again.
+func (p *Partition) tellCut() (err error) {
+	if p.cutUntold {
+		err = p.cluster.dirs.Truncated(p.tp)
+		p.cutUntold = err != nil
+	}
+	return err
+}
+
+// cutDamage gives up what follows unreadable bytes, so that it is copied again: with a hole the replica must not be in sync.
+// That waits until another replica leads and this one cannot be elected.
+func (p *Partition) cutDamage(m *metadata.Partition) error {
+	c := p.cluster
+	if c == nil || p.log == nil || m.Leader < 0 || slices.Contains(m.ISR, c.node) || slices.Contains(m.ELR, c.node) {
+		return nil
+	}
+	from, damaged := c.TakeDamage(p.tp)
+	if !damaged {
+		return nil
+	}
+	c.logger.Warn("a replica is damaged, and is copied again from there on", "partition", p.tp, "offset", from)
+	p.cutUntold = true
+	if start := p.log.LogStartOffset(); from <= start {
+		return cmp.Or(p.log.TruncateFullyAndStartAt(start), p.tellCut())
+	}
+	return cmp.Or(p.log.TruncateTo(from-1), p.tellCut()) // the last batch that can be found
 }
 
 // copy appends the leader's batches as they are.
@@ -86,6 +114,9 @@ func (p *Partition) copy(batches []byte, epoch record.LeaderEpoch) error {
 		if err := p.cut(p.log.TruncateFullyAndStartAt, base); err != nil { // the leader's log starts within a batch
 			return err
 		}
+	}
+	if err := p.tellCut(); err != nil {
+		return err
 	}
 	o := storage.AppendOptions{Origin: storage.Replication, LeaderEpoch: epoch}
 	_, err := p.log.Append(batches, o)

@@ -9,14 +9,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/record"
 )
 
 const (
 	// shortestPause is the first before something is tried again; most failures are metadata that one side has not seen yet.
 	shortestPause = 10 * time.Millisecond
-	// complainAfter is the number of failures in a row, some seconds' worth, that is logged.
-	complainAfter = 10
+	// complainAfter is the number of failures in a row, more than a second's worth, that is logged.
+	complainAfter = 8
 )
 
 type fetcherID struct {
@@ -174,6 +175,8 @@ func (f *fetcher) fetch(ctx context.Context, req *kmsg.FetchRequest) error {
 		for i := range t.Partitions {
 			switch c, p := f.cursors[partitionID{t.TopicID, t.Partitions[i].Partition}], &t.Partitions[i]; {
 			case c == nil || !c.inSession:
+			case p.ErrorCode == kerr.TopicAuthorizationFailed.Code:
+				return peer.ErrNoClusterAction
 			case p.ErrorCode == kerr.OffsetOutOfRange.Code:
 				outside = append(outside, c)
 			default:

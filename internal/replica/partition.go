@@ -28,6 +28,8 @@ type Partition struct {
 	// cluster is nil on a single node, and what follows unused.
 	cluster *replication
 	fetcher *fetcher
+	// cutUntold, under turn: the directory's checkpoints do not know of the last truncation.
+	cutUntold bool
 	// lag is how many committed offsets a follower lacked at its last fetch.
 	lag                                    atomic.Int64
 	throttledAsLeader, throttledAsFollower atomic.Bool

@@ -183,7 +183,7 @@ func (m *Manager) start(opened []opening, created []logdir.Created) []Placement 
 			m.o.Logger.Error("partition is offline", "partition", p.tp, "err", p.err)
 		}
 		if err := p.become(m.o.NodeID, h.mp); err != nil {
-			m.o.Logger.Error("cannot record the leader epoch", "partition", p.tp, "err", err)
+			m.o.Logger.Error("cannot prepare a log for its new role", "partition", p.tp, "err", err)
 		}
 		if p.log != nil && h.dir != h.assigned {
 			placed = append(placed, Placement{p.topicID, p.tp.Partition, h.dir})
@@ -271,7 +271,7 @@ func (m *Manager) changePartitions(d *metadata.Delta, i *metadata.Image) []Place
 func (m *Manager) changeRole(p *Partition, mp *metadata.Partition) {
 	led, epoch := p.Leads(), p.LeaderEpoch()
 	if err := p.become(m.o.NodeID, mp); err != nil {
-		m.o.Logger.Error("cannot record the leader epoch", "partition", p.tp, "err", err)
+		m.o.Logger.Error("cannot prepare a log for its new role", "partition", p.tp, "err", err)
 	}
 	switch leads := p.Leads(); {
 	case leads && (!led || epoch != p.LeaderEpoch()):

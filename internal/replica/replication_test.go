@@ -120,6 +120,22 @@ func TestFollowerBeginsAnewWithinABatch(t *testing.T) {
 	})
 }
 
+func TestDamageIsCutOnceTheReplicaCannotBeElected(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		for range 5 {
+			must(t, w.write(1, "a")(maxLag))
+		}
+		w.brokers[3].damage.Store(3)
+		w.decide(change(1, 1, 2, 3))
+		inSync := w.at(3).Log().LogEndOffset()
+		w.decide(change(1, 1, 2))
+		if out := w.at(3).Log().LogEndOffset(); inSync != 5 || out != 2 {
+			t.Errorf("it ends at %d in sync, and then at %d", inSync, out)
+		}
+		w.heal()
+	})
+}
+
 func TestReplicaLeavesAndComesBack(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		must(t, w.write(1, "a")(maxLag))

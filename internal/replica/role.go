@@ -33,7 +33,9 @@ func (p *Partition) become(node int32, m *metadata.Partition) (err error) {
 	}
 	if newTerm && r.leads && p.log != nil {
 		r.start = p.log.LogEndOffset()
-		err = p.log.AssignLeaderEpoch(r.epoch)
+		err = cmp.Or(p.log.AssignLeaderEpoch(r.epoch), p.tellCut())
+	} else if newTerm {
+		err = p.cutDamage(m)
 	}
 	p.assume(r, newTerm)
 	p.turn.Unlock()

@@ -44,8 +44,10 @@ type world struct {
 
 type broker struct {
 	*Manager
-	dirs  *logdir.Manager
-	image atomic.Pointer[metadata.Image]
+	dirs *logdir.Manager
+	// damage is what the next TakeDamage finds, if not 0.
+	damage atomic.Int64
+	image  atomic.Pointer[metadata.Image]
 }
 
 func must(t *testing.T, err error) {
@@ -99,6 +101,10 @@ func (w *world) newBroker(id int32) *broker {
 		Assign: func(context.Context, []Placement) error { return nil },
 		Cluster: &Cluster{
 			BrokerEpoch: 7, Image: b.image.Load, Settings: func() Settings { return w.settings }, Advanced: func(record.TopicPartition) {},
+			TakeDamage: func(record.TopicPartition) (record.Offset, bool) {
+				from := b.damage.Swap(0)
+				return record.Offset(from), from != 0
+			},
 			Line: func(to int32) Line { return link{w, id, to} },
 			AlterPartition: func(_ context.Context, topics []kmsg.AlterPartitionRequestTopic) (*kmsg.AlterPartitionResponse, error) {
 				return w.alter(id, topics[0].Partitions[0])

@@ -30,9 +30,8 @@ func (s *Service) AddPartitions(ctx context.Context, req *kmsg.AddPartitionsToTx
 	r := kmsg.NewPtrAddPartitionsToTxnResponse()
 	r.Version = req.Version
 	if req.Version >= addBatched {
-		for i := range req.Transactions {
-			r.Transactions = append(r.Transactions, s.addBatched(ctx, &req.Transactions[i]))
-		}
+		r.Transactions = make([]kmsg.AddPartitionsToTxnResponseTransaction, len(req.Transactions))
+		s.each(len(req.Transactions), func(i int) { r.Transactions[i] = s.addBatched(ctx, &req.Transactions[i]) })
 		return r
 	}
 	var topics []kmsg.AddPartitionsToTxnRequestTransactionTopic

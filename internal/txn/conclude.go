@@ -55,11 +55,12 @@ func (m *machine) conclude(id string) {
 // complete is called when all markers of an ending are written.
 func (m *machine) complete(x ending) coord.Result {
 	e := m.ids[x.id]
-	if e == nil || !e.state.deciding() || e.producerID != x.marker.ProducerID || e.epoch != x.marker.ProducerEpoch {
+	if e == nil || x.life != m.life || !e.state.deciding() || !e.ending || e.producerID != x.marker.ProducerID || e.epoch != x.marker.ProducerEpoch {
 		return coord.None()
 	}
 	return m.write(e.completed(m.nowMs()), func(err error) coord.Result {
-		if err != nil {
+		// A record that only waits for followers is not written again: by then the producer's next transaction may be decided.
+		if coord.Unwritten(err) {
 			m.env.logger.Warn("the end of a transaction cannot be recorded, it is tried again", "transactional_id", x.id, "err", err)
 			m.waitUnrecorded(1)
 			m.timers.AfterFunc(concludeRetry, func() coord.Result {

@@ -80,7 +80,9 @@ func (m *Manager) loadFuture(d *dir, j job, want Want) error {
 		m.resumed = append(m.resumed, e)
 		return nil
 	}
-	e.log.SetHighWatermark(e.log.LogEndOffset())
+	for _, old := range m.dirs { // the records after it may not be committed
+		e.log.SetHighWatermark(old.saved(highWatermarks, j.tp))
+	}
 	if err := e.log.Rename(d.file(j.tp.String())); err != nil {
 		return err
 	}

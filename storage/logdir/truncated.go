@@ -7,7 +7,8 @@ import (
 )
 
 // Truncated must be called between the truncation of a log and its next append. Checkpoints and an unfinished copy in another
-// directory still tell of the records that were cut, and would vouch for those that take their offsets.
+// directory still tell of the records that were cut, and would vouch for those that take their offsets. After an
+// error for lack of room it is to be called again.
 func (m *Manager) Truncated(tp record.TopicPartition) error {
 	m.changes.Lock()
 	defer m.changes.Unlock()
@@ -23,6 +24,7 @@ func (m *Manager) Truncated(tp record.TopicPartition) error {
 	for kind := range checkpointKinds {
 		if now, _ := checkpointValue(kind, e.log); e.dir.saved(kind, tp) > now {
 			if err := m.save(e.dir, kind); err != nil {
+				m.failDir(e.dir, err)
 				return err
 			}
 		}

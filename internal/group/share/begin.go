@@ -1,7 +1,9 @@
 package share
 
 import (
+	"cmp"
 	"maps"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -55,6 +57,31 @@ func InBeginning(r *kmsg.InitializeShareGroupStateRequest) Topics {
 		out.add(t.TopicID, "", asked...)
 	}
 	return out
+}
+
+// Spare takes partitions out of a request, and reports whether any are left.
+func Spare(r *kmsg.InitializeShareGroupStateRequest, spared Topics) bool {
+	for i, t := range r.Topics {
+		r.Topics[i].Partitions = slices.DeleteFunc(t.Partitions, func(p kmsg.InitializeShareGroupStateRequestTopicPartition) bool {
+			return contains(spared[t.TopicID].Partitions, p.Partition)
+		})
+	}
+	r.Topics = slices.DeleteFunc(r.Topics, func(t kmsg.InitializeShareGroupStateRequestTopic) bool { return len(t.Partitions) == 0 })
+	return len(r.Topics) > 0
+}
+
+// FailWholeTopics gives all partitions of a topic the error of any. Tried again alone, a partition would be taken for one that
+// the topic got later, and be read from its start.
+func FailWholeTopics(answer *kmsg.InitializeShareGroupStateResponse) {
+	for _, t := range answer.Topics {
+		var code int16
+		for _, p := range t.Partitions {
+			code = cmp.Or(code, p.ErrorCode)
+		}
+		for i := range t.Partitions {
+			t.Partitions[i].ErrorCode = code
+		}
+	}
 }
 
 // Begun notes what the share coordinator has done: states that have come to be can be assigned, the others are not
