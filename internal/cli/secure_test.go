@@ -131,7 +131,7 @@ func TestWhyAClientIsNotLetIn(t *testing.T) {
 		{"security.protocol", "TLS", "not PLAINTEXT"},
 		{"ssl.truststore.certificates", string(stranger), "unknown authority"},
 		{"sasl.mechanism", "PLAIN", "does not have sasl.mechanism=PLAIN"},
-		{"sasl.mechanism", "GSSAPI", "log in by PLAIN"},
+		{"sasl.mechanism", "GSSAPI", "logs in by PLAIN"},
 		{"sasl.jaas.config", `M required password="x;`, "closing quote"},
 		{"sasl.jaas.config", "", `username="NAME"`},
 	} {

@@ -613,3 +613,23 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 	close(hold)
 }
+
+func TestANewLeaderServesOnceWhatItReadIsCommitted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPartition(t, nil)
+		if _, err := p.log.Append(oneRecord("a"), storage.AppendOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		r := newRuntime(t, Options[*counter]{})
+		defer r.Close()
+		r.Elected(0, p)
+		for _, want := range []error{ErrLoading, nil} {
+			synctest.Wait()
+			if err := r.Submit(0, Op[*counter]{Run: writes()}); err != want {
+				t.Errorf("%v, want %v", err, want)
+			}
+			p.log.SetHighWatermark(1)
+			r.Advanced(0)
+		}
+	})
+}
