@@ -104,7 +104,7 @@ try_draining() {
   look "moved" 'No partition reassignments' reassign --list
   change "verify" '(?s)(is completed.*){4}' move --verify
   look "topics without broker 3" 'a Partition: 2 Leader: 1 Replicas: 1,2 Isr: 1,2' topics --describe
-  look "broker 3 is empty" '\n3 .* 0 partitions' log_dirs --topic-list a,b --broker-list 3
+  look "broker 3 is empty" '^3 .* 0 partitions' log_dirs --topic-list a,b --broker-list 3
   check "$brokers: broker 3 stops for good" stop_nodes TERM 3
   up=(1 2)
   change "unregister" 'no longer registered' members unregister --id 3
