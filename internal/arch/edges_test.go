@@ -23,6 +23,9 @@ func edges() []edge {
 		{"internal/keys", "internal/textfile", "PEM as people save it"},
 
 		// Clusters.
+		{"internal/cli", "internal/sleep", "pauses between tries"},
+		{"internal/cluster", "internal/sleep", "pauses between tries"},
+		{"internal/share/deadletter", "internal/sleep", "pauses between tries"},
 		{"internal/cli", "internal/peer", "TLS and logins of --command-config"},
 		{"internal/cli", "internal/cluster", "samsa cluster"},
 		{"internal/cluster", "internal/metadata", "the copy of the log, and its image"},
@@ -39,12 +42,12 @@ func edges() []edge {
 		{"internal/peer", "internal/keys", "TLS"},
 		{"internal/peer", "internal/millis", "the length of a session"},
 		{"internal/peer", "internal/login", "JAAS"},
-		{"internal/replica", "internal/peer", "pauses between tries"},
+		{"internal/replica", "internal/sleep", "pauses between tries"},
 		{"internal/replica", "internal/quota", "the rates of throttled replicas"},
 		{"internal/replica", "storage/producer", "a marker that comes too late"},
-		{"internal/share/coordinator", "internal/peer", "pauses between tries"},
+		{"internal/share/coordinator", "internal/sleep", "pauses between tries"},
 		{"internal/share/coordinator", "internal/wire", "the answer when no coordinator is reached"},
-		{"internal/txn", "internal/peer", "pauses between tries"},
+		{"internal/txn", "internal/sleep", "pauses between tries"},
 
 		// Paths that are not UTF-8.
 		{"vfs/overlay", "internal/pathtext", "paths in the journal"},

@@ -14,7 +14,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/cluster"
 	"github.com/samsalog/samsa/internal/config"
-	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 )
 
 type clusterOptions struct {
@@ -61,7 +61,7 @@ func (o *clusterOptions) run(cmd *cobra.Command) error {
 		if err == nil && s.Differs(last) {
 			last, err = s, o.print(cmd.OutOrStdout(), s)
 		}
-		if err != nil || !o.follow || !peer.Pause(cmd.Context(), time.Second) {
+		if err != nil || !o.follow || !sleep.For(cmd.Context(), time.Second) {
 			return err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/internal/replica"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 )
@@ -80,7 +81,7 @@ const mostAssignments = 2250
 func (m *Member) AssignDirectories(ctx context.Context, placed []replica.Placement) error {
 	for lot := range slices.Chunk(placed, mostAssignments) {
 		for err := m.assign(ctx, lot); err != nil; err = m.assign(ctx, lot) {
-			if !peer.Pause(ctx, m.settings.HeartbeatInterval) {
+			if !sleep.For(ctx, m.settings.HeartbeatInterval) {
 				return err
 			}
 		}

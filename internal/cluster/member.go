@@ -12,6 +12,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -89,7 +90,7 @@ func (m *Member) register(ctx context.Context) error {
 		if !told {
 			m.o.Logger.Info("waiting for the session of the last broker with this node.id to end")
 		}
-		if !peer.Pause(ctx, m.settings.HeartbeatInterval/4) {
+		if !sleep.For(ctx, m.settings.HeartbeatInterval/4) {
 			return untimed(ctx, errors.New("another broker runs with this node.id"))
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 )
@@ -155,7 +156,7 @@ func (ob *Observer) follow() error {
 			ob.troubled(cmp.Or(away.error, err))
 			turn++
 			address, pointed = ob.o.Controllers[turn%len(ob.o.Controllers)], false
-			peer.Pause(ob.life, retryPause)
+			sleep.For(ob.life, retryPause)
 		default:
 			return err
 		}
@@ -201,7 +202,7 @@ func askController[R kmsg.Response](ctx context.Context, ob *Observer, w way, re
 				return resp.(R), err
 			}
 		}
-		if errors.Is(err, peer.ErrNotServed) || !peer.Pause(ctx, retryPause) {
+		if errors.Is(err, peer.ErrNotServed) || !sleep.For(ctx, retryPause) {
 			return none, err
 		}
 	}

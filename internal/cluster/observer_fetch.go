@@ -14,6 +14,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -34,7 +35,7 @@ func (ob *Observer) fetch(address string) error {
 		return err
 	}
 	if resp.ErrorCode == kerr.ClusterAuthorizationFailed.Code {
-		return elsewhere{error: peer.ErrNoClusterAction}
+		return elsewhere{error: replica.ErrNoClusterAction}
 	}
 	if resp.ErrorCode != 0 || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return elsewhere{error: cmp.Or(kerr.ErrorForCode(resp.ErrorCode), errShape)}

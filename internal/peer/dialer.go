@@ -56,13 +56,3 @@ func (d *Dialer) doubt(err error) error {
 func Address[P uint16 | int32](host string, port P) string {
 	return net.JoinHostPort(host, strconv.Itoa(int(port)))
 }
-
-// Pause waits before something is tried again; false if ctx has ended first.
-func Pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

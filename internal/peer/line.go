@@ -23,9 +23,6 @@ import (
 // ErrNotServed is a request of a kind that the listener at the other end does not have.
 var ErrNotServed = errors.New("the listener does not serve it")
 
-// ErrNoClusterAction is what a refusal for lack of rights means between nodes.
-var ErrNoClusterAction = errors.New("the principal lacks CLUSTER_ACTION on the cluster: give it that ACL, or add it to super.users of all nodes")
-
 // Line is a connection that is made when it is needed.
 type Line struct {
 	// Dialer is asked for each connection, so that new keys come into use.

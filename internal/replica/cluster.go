@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/metadata"
-	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/internal/quota"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage/logdir"
 )
@@ -80,7 +80,7 @@ func (m *Manager) replicate(ctx context.Context) {
 	m.cluster = c
 	c.spawn(c.sendProposals)
 	c.spawn(func(ctx context.Context) {
-		for peer.Pause(ctx, min(max(c.settings.Load().MaxLag/2, shortestPause), time.Second)) {
+		for sleep.For(ctx, min(max(c.settings.Load().MaxLag/2, shortestPause), time.Second)) {
 			now := time.Now()
 			m.All(func(p *Partition) { p.review(now) })
 		}

@@ -25,3 +25,6 @@ var (
 	// ErrPolicy means that the topic's cleanup.policy forbids what was asked.
 	ErrPolicy = errors.New("the topic's cleanup.policy has no delete")
 )
+
+// ErrNoClusterAction is what a refusal for lack of rights means between nodes.
+var ErrNoClusterAction = errors.New("the principal lacks CLUSTER_ACTION on the cluster: give it that ACL, or add it to super.users of all nodes")

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -176,7 +175,7 @@ func (f *fetcher) fetch(ctx context.Context, req *kmsg.FetchRequest) error {
 			switch c, p := f.cursors[partitionID{t.TopicID, t.Partitions[i].Partition}], &t.Partitions[i]; {
 			case c == nil || !c.inSession:
 			case p.ErrorCode == kerr.TopicAuthorizationFailed.Code:
-				return peer.ErrNoClusterAction
+				return ErrNoClusterAction
 			case p.ErrorCode == kerr.OffsetOutOfRange.Code:
 				outside = append(outside, c)
 			default:

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -57,7 +57,7 @@ type proposals struct {
 const mostProposals = 5000
 
 func (c *replication) sendProposals(ctx context.Context) {
-	for failing := false; peer.Pause(ctx, 2*shortestPause); {
+	for failing := false; sleep.For(ctx, 2*shortestPause); {
 		select {
 		case <-c.proposals.added:
 		case <-ctx.Done():
@@ -70,7 +70,7 @@ func (c *replication) sendProposals(ctx context.Context) {
 		resp, err := c.AlterPartition(ctx, topics)
 		if err == nil {
 			c.proposals.answered(sent, resp)
-		} else if peer.Pause(ctx, 10*shortestPause) && !failing {
+		} else if sleep.For(ctx, 10*shortestPause) && !failing {
 			c.logger.Warn("the controller does not take changes of in-sync replicas; they are sent again", "err", err)
 		}
 		failing = err != nil

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/metadata"
-	"github.com/samsalog/samsa/internal/peer"
 	"github.com/samsalog/samsa/internal/quota"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/internal/stored"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
@@ -232,7 +232,7 @@ func (link) Close() {}
 func (l link) cut() bool { return l.w.away[l.from].Load() || l.w.away[l.to].Load() }
 
 func (l link) Ask(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	alive := peer.Pause(ctx, time.Millisecond)
+	alive := sleep.For(ctx, time.Millisecond)
 	p, err := l.w.brokers[l.to].ByID(testTopic, 0)
 	if !alive || err != nil || l.cut() {
 		return nil, io.EOF
@@ -243,7 +243,7 @@ func (l link) Ask(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 	}
 	answer, err := l.fetch(p, req.(*kmsg.FetchRequest))
 	if len(answer.RecordBatches) == 0 {
-		peer.Pause(ctx, 100*time.Millisecond)
+		sleep.For(ctx, 100*time.Millisecond)
 	}
 	return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{TopicID: testTopic, Partitions: []kmsg.FetchResponseTopicPartition{answer}}}}, err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/samsalog/samsa/internal/coord"
-	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
 	"github.com/samsalog/samsa/storage/producer"
@@ -80,7 +80,7 @@ func (s *Service) writeMarkers(x ending) bool {
 			s.o.Logger.Warn("partitions do not take the end of a transaction, they are tried again until they do", "transactional_id", x.id,
 				"partitions", left, "err", last)
 		}
-		if !peer.Pause(x.life, pause) {
+		if !sleep.For(x.life, pause) {
 			return false
 		}
 	}
@@ -104,7 +104,7 @@ func (s *Service) writeMarker(tp record.TopicPartition, m coord.Marker) (err err
 func (s *Service) report(x ending) {
 	for {
 		err := s.runtime.Submit(x.shard, coord.Op[*machine]{Patient: true, Run: func(m *machine) coord.Result { return m.complete(x) }})
-		if !errors.Is(err, coord.ErrNotAvailable) || !peer.Pause(x.life, markerRetryMin) {
+		if !errors.Is(err, coord.ErrNotAvailable) || !sleep.For(x.life, markerRetryMin) {
 			return
 		}
 	}

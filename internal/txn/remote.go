@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/coord"
-	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -116,7 +116,7 @@ func (s *Service) verifyAt(ctx context.Context, broker int32, v Verification, pa
 			return repeat(kerr.CoordinatorNotAvailable.Code, len(v.Partitions))
 		}
 		codes := verdicts(resp.(*kmsg.AddPartitionsToTxnResponse), v.Partitions)
-		if !v.Add || codes[0] != kerr.ConcurrentTransactions.Code || pause > patience || !peer.Pause(ctx, pause) {
+		if !v.Add || codes[0] != kerr.ConcurrentTransactions.Code || pause > patience || !sleep.For(ctx, pause) {
 			return codes
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/samsalog/samsa/internal/coord"
-	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 )
 
 // settlePause is how long Settle waits before it looks again.
@@ -19,7 +19,7 @@ func (s *Service) Settle(ctx context.Context) bool {
 		if s.deciding() == 0 {
 			return true
 		}
-		peer.Pause(ctx, settlePause)
+		sleep.For(ctx, settlePause)
 	}
 	return false
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/coord"
-	"github.com/samsalog/samsa/internal/peer"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 )
@@ -61,7 +61,7 @@ func route[Q kmsg.Request, A kmsg.Response](ctx context.Context, r Router, req Q
 			if got := r.ask(ctx, one, func() kmsg.Response { return here(ctx, one.req.(Q)) }); len(got) == 1 {
 				answers[i].Set(got[0])
 			}
-			if !moving(int16(answers[i].FieldByName("ErrorCode").Int())) || !peer.Pause(ctx, pause) {
+			if !moving(int16(answers[i].FieldByName("ErrorCode").Int())) || !sleep.For(ctx, pause) {
 				return
 			}
 		}

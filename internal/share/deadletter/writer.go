@@ -10,6 +10,7 @@ import (
 
 	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/share/window"
+	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 )
 
@@ -98,8 +99,8 @@ func (w *Writer) Deliver(ctx context.Context, group string, source *replica.Part
 			return nil
 		}
 		w.o.Logger.Warn("cannot write to a dead-letter queue; it is tried again", "group", group, "partition", source.TopicPartition(), "err", err)
-		if err := sleep(ctx, pause(tries)); err != nil {
-			return err
+		if !sleep.For(ctx, pause(tries)) {
+			return ctx.Err()
 		}
 	}
 }
@@ -119,15 +120,4 @@ func (w *Writer) turn(ctx context.Context, d *delivery) error {
 func pause(tries int) time.Duration {
 	p := min(firstPause<<(tries-1), longestPause)
 	return time.Duration(float64(p) * (1 - jitter + 2*jitter*rand.Float64()))
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
