@@ -40,9 +40,12 @@ func (h *Handler) fetch(ctx context.Context, r *wire.Request) wire.Reply {
 	if refused != 0 {
 		return wire.Reply{Pieces: encodeFetch(r.Version, &fetchAnswer{err: refused}), Throttle: chargeFetch(account, r, nil)}
 	}
-	f := &fetchCall{h: h, r: r, req: req, received: time.Now(), image: image, parts: sess.parts, iso: iso, replica: fetchingReplica(r.Version, req)}
+	f := &fetchCall{h: h, r: r, req: req, received: r.Received, image: image, parts: sess.parts, iso: iso, replica: fetchingReplica(r.Version, req)}
 	if f.replica >= 0 {
 		f.iso = storage.LogEnd
+	}
+	if sess.session != nil && sess.session.sleepers != nil && h.deps.Cluster != nil {
+		f.followed = sess.session
 	}
 	f.maxBytes = min(int(req.MaxBytes), h.deps.Config().Int("fetch.max.bytes"), account.LargestFetch())
 	f.run(ctx, min(int(req.MinBytes), f.maxBytes), time.Duration(req.MaxWaitMillis)*time.Millisecond)
@@ -50,6 +53,7 @@ func (h *Handler) fetch(ctx context.Context, r *wire.Request) wire.Reply {
 		f.releaseAll()
 		return wire.Reply{Pieces: encodeFetch(r.Version, sess.withhold()), Throttle: wait}
 	}
+	f.doze()
 	answer := sess.finish(f.results)
 	if r.Version >= fetchEndpoints && f.replica < 0 {
 		answer.endpoints = f.endpoints(answer)
@@ -93,6 +97,8 @@ type fetchPart struct {
 	fetchedEpoch record.LeaderEpoch
 	// sentHW and sentLogStart are what the session's client knows; see session.finish.
 	sentHW, sentLogStart int64
+	// asleep: it is among the session's sleepers, not among its parts.
+	asleep bool
 }
 
 // fetchResult is what came of one partition.
@@ -113,6 +119,8 @@ type fetchCall struct {
 	h   *Handler
 	r   *wire.Request
 	req *kmsg.FetchRequest
+	// followed is the session of a follower in a cluster, else nil.
+	followed *fetchSession
 	// received is zero after the first read.
 	received time.Time
 	image    *metadata.Image
@@ -132,7 +140,7 @@ func (f *fetchCall) run(ctx context.Context, minBytes int, wait time.Duration) {
 		bytes, now := f.read()
 		f.received = time.Time{}
 		left := time.Until(deadline)
-		if now || bytes >= minBytes || left <= 0 || len(f.parts) == 0 || waited && f.owesWatermarks() {
+		if now || bytes >= minBytes || left <= 0 || waited && f.owesWatermarks() {
 			return
 		}
 		if !f.wait(ctx, minBytes-bytes, left) {
@@ -146,21 +154,6 @@ func (f *fetchCall) run(ctx context.Context, minBytes int, wait time.Duration) {
 	}
 }
 
-// owesWatermarks reports whether a follower has yet to hear of a high watermark or a log start.
-func (f *fetchCall) owesWatermarks() bool {
-	if f.replica < 0 {
-		return false
-	}
-	for i, p := range f.found {
-		if told := f.parts[i]; p != nil && told.sentHW >= 0 && f.results[i].code == 0 {
-			if o := p.Log().Offsets(); int64(o.HighWatermark) != told.sentHW || int64(o.LogStartOffset) != told.sentLogStart {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 func (f *fetchCall) releaseAll() {
 	for _, r := range f.results {
 		r.release()
@@ -170,6 +163,7 @@ func (f *fetchCall) releaseAll() {
 
 // read reads all partitions once. It returns the bytes found and whether the answer must not wait.
 func (f *fetchCall) read() (bytes int, now bool) {
+	f.rouse()
 	f.results = make([]*fetchResult, 0, len(f.parts))
 	f.found = make([]*replica.Partition, len(f.parts))
 	budget, first := f.maxBytes, true
@@ -207,7 +201,7 @@ func (f *fetchCall) read() (bytes int, now bool) {
 		}
 		now = now || res.fetched.Diverging != nil || res.fetched.Nearer != nil
 	}
-	return bytes, now || refused == len(f.parts)
+	return bytes, now || refused == len(f.parts) && (refused > 0 || f.followed == nil)
 }
 
 // barred returns the code for a partition that the client may not read, else 0. It is asked at every read, so that a right
@@ -282,6 +276,9 @@ func (f *fetchCall) fail(res *fetchResult, part *replica.Partition, err error) {
 func (f *fetchCall) wait(ctx context.Context, need int, left time.Duration) bool {
 	w := replica.NewWait(f.iso, int64(need))
 	defer w.Stop()
+	if f.followed != nil {
+		w.WatchSleepers(f.followed.sleepers)
+	}
 	for _, p := range f.found {
 		if p != nil {
 			w.Watch(p)

@@ -72,6 +72,9 @@ func (h *Handler) edit(kind int8, name string, change editor, validateOnly bool)
 	if keys == nil {
 		return faultf(kerr.InvalidRequest, "there are no configs of resource type %d", kind)
 	}
+	if h.deps.Cluster != nil && (kind == metadata.TopicResource || kind == metadata.ClientMetricsResource) {
+		return errForController // as in Kafka, a broker judges only what depends on its own settings
+	}
 	current := image.Config(r)
 	next, err := change(keys, current)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/samsalog/samsa/internal/replica"
 	"github.com/samsalog/samsa/internal/wire"
 	"github.com/samsalog/samsa/record"
 )
@@ -53,6 +54,9 @@ type fetchSession struct {
 	created, lastUsed time.Time
 	parts             []*fetchPart
 	index             map[fetchKey]*fetchPart
+	// sleepers, of a privileged session, are in index alone; allAwake is when none was last.
+	sleepers *replica.Sleepers
+	allAwake time.Time
 }
 
 type fetchKey struct {
@@ -107,7 +111,7 @@ func (c *fetchSessionCache) begin(r *wire.Request, req *kmsg.FetchRequest, privi
 	}
 	s.update(req)
 	s.lastUsed = c.now()
-	if len(s.parts) == 0 {
+	if len(s.index) == 0 {
 		delete(c.mu.byID, s.id)
 		return &fetchContext{}, 0
 	}
@@ -125,6 +129,9 @@ func (c *fetchSessionCache) openLocked(r *wire.Request, req *kmsg.FetchRequest, 
 	s := &fetchSession{id: c.newIDLocked(), epoch: 1, byID: byID, busy: true, privileged: privileged, owner: r.Client, principal: r.Client.Principal, created: now, lastUsed: now, parts: parts, index: map[fetchKey]*fetchPart{}}
 	for _, p := range parts {
 		s.index[p.key(byID)] = p
+	}
+	if privileged {
+		s.sleepers = new(replica.Sleepers)
 	}
 	c.mu.byID[s.id] = s
 	return &fetchContext{cache: c, session: s, parts: parts}
@@ -153,7 +160,7 @@ func (c *fetchSessionCache) makeRoomLocked(owner *wire.Client, privileged bool, 
 		if s.outranks(privileged, size) {
 			continue
 		}
-		if victim == nil || len(s.parts) < len(victim.parts) {
+		if victim == nil || len(s.index) < len(victim.index) {
 			victim = s
 		}
 	}
@@ -170,7 +177,7 @@ func (s *fetchSession) outranks(privileged bool, size int) bool {
 	if s.privileged != privileged {
 		return s.privileged
 	}
-	return len(s.parts) >= size
+	return len(s.index) >= size
 }
 
 func (c *fetchSessionCache) ownedLocked(owner *wire.Client) (oldest *fetchSession, n int) {
@@ -251,6 +258,7 @@ func (s *fetchSession) update(req *kmsg.FetchRequest) {
 		k := p.key(s.byID)
 		if old, ok := s.index[k]; ok {
 			p.sentHW, p.sentLogStart = old.sentHW, old.sentLogStart
+			s.wake(old)
 			*old = *p
 			return
 		}
@@ -303,7 +311,7 @@ func (c *fetchContext) finish(results []*fetchResult) *fetchAnswer {
 		}
 		if r.fetched.Region.Length > 0 && c.incremental {
 			served = append(served, r.part)
-		} else {
+		} else if !r.part.asleep {
 			idle = append(idle, r.part)
 		}
 	}

@@ -56,7 +56,10 @@ func (p *Partition) advance(settled record.Offset, bytes int64) {
 		p.lead.Unlock()
 		return
 	}
-	p.lead.settled = max(p.lead.settled, settled)
+	if settled > p.lead.settled {
+		p.lead.settled = settled
+		p.lead.rouseLocked()
+	}
 	moved, stableMoved := p.raise(p.committableLocked(r))
 	if moved {
 		p.lead.wakeLocked()

@@ -40,6 +40,9 @@ type fetcher struct {
 	// What follows belongs to the goroutine.
 	line    Line
 	cursors map[partitionID]*cursor
+	// due are the cursors that may have something new to tell, or rest; allDue is when all were last.
+	due     map[partitionID]*cursor
+	allDue  time.Time
 	session session
 	backoff backoff
 }
@@ -80,7 +83,7 @@ func (p *Partition) follow() {
 	id := fetcherID{r.leader, (int(p.topicID[15]) + int(p.tp.Partition)) % c.settings.Load().Fetchers}
 	if c.fetchers[id] == nil {
 		f := &fetcher{replication: c, leader: r.leader, wake: make(chan struct{}, 1), line: c.Line(r.leader), cursors: map[partitionID]*cursor{}}
-		f.mu.changes = map[partitionID]*cursor{}
+		f.mu.changes, f.due = map[partitionID]*cursor{}, map[partitionID]*cursor{}
 		c.fetchers[id] = f
 		c.spawn(f.run)
 	}
@@ -107,13 +110,16 @@ func (f *fetcher) takeChanges(interrupt context.CancelFunc) {
 		old := f.cursors[id]
 		if c != nil {
 			c.inSession = old != nil && old.inSession
-			f.cursors[id], f.backoff.notBefore = c, time.Time{}
+			f.cursors[id], f.due[id], f.backoff.notBefore = c, c, time.Time{}
 		} else if old != nil {
 			f.session.forget(old)
 			delete(f.cursors, id)
+			delete(f.due, id)
 		}
 	}
-	clear(f.mu.changes)
+	if len(f.mu.changes) > 0 {
+		f.mu.changes = map[partitionID]*cursor{}
+	}
 	if f.mu.interrupt = interrupt; !f.session.answered {
 		f.mu.interrupt = nil // it does not wait, and at least every second fetch gets through
 	}
@@ -189,9 +195,9 @@ func (f *fetcher) fetch(ctx context.Context, req *kmsg.FetchRequest) error {
 	return nil
 }
 
-// note lets a partition that has failed rest.
+// note has a partition that was answered looked at again, after a rest if it has failed.
 func (f *fetcher) note(c *cursor, err error) {
-	if err == nil {
+	if f.due[c.p.id()] = c; err == nil {
 		c.failures = 0
 	} else if c.failed(f.settings.Load().FetchBackoff) {
 		f.logger.Warn("cannot copy a partition; it is tried again", "partition", c.p.tp, "leader", f.leader, "offset", c.asked.end, "err", err)

@@ -69,14 +69,18 @@ func (c *cursor) rest(now time.Time) time.Duration {
 // request is nil if all partitions rest. wait is how long it may take until the next one.
 func (f *fetcher) request(s *Settings) (req *kmsg.FetchRequest, wait time.Duration) {
 	req, wait = kmsg.NewPtrFetchRequest(), s.FetchWait
-	now, active, topics := time.Now(), 0, map[record.UUID][]kmsg.FetchRequestTopicPartition{}
-	for id, c := range f.cursors { // in no order, so that none starves without a session
+	now, topics := time.Now(), map[record.UUID][]kmsg.FetchRequestTopicPartition{}
+	due := f.due
+	if f.session.epoch == 0 || now.Sub(f.allDue) > LongestSleep {
+		due, f.allDue = f.cursors, now
+	}
+	f.due = map[partitionID]*cursor{}
+	for id, c := range due { // in no order, so that none starves without a session
 		if rest := c.rest(now); rest > 0 {
 			f.session.forget(c)
-			wait = min(wait, rest+time.Millisecond)
+			f.due[id], wait = c, min(wait, rest+time.Millisecond)
 			continue
 		}
-		active++
 		if at := c.position(); at != c.asked || !c.inSession || f.session.epoch == 0 {
 			c.asked, c.inSession = at, true
 			p := kmsg.NewFetchRequestTopicPartition()
@@ -85,7 +89,7 @@ func (f *fetcher) request(s *Settings) (req *kmsg.FetchRequest, wait time.Durati
 			topics[id.topic] = append(topics[id.topic], p)
 		}
 	}
-	if active == 0 {
+	if len(f.due) == len(f.cursors) {
 		return nil, wait
 	}
 	for id, partitions := range topics {

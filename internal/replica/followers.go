@@ -16,6 +16,9 @@ type follower struct {
 	// leaderEnd is the leader's log end at the time of the last fetch, caughtUp the latest time of which it has all records.
 	leaderEnd         record.Offset
 	fetched, caughtUp time.Time
+	// sleepers is the session in which the partition sleeps, as token; nil while it is awake.
+	sleepers *Sleepers
+	token    any
 }
 
 // enlistLocked makes the followers those of the role.
@@ -49,6 +52,7 @@ func (p *Partition) acknowledge(read *Read, epoch record.LeaderEpoch, leaderEnd 
 	if f == nil || r.epoch != epoch || read.ReplicaEpoch >= 0 && read.ReplicaEpoch < f.brokerEpoch {
 		return false
 	}
+	f.rouse()
 	if read.Offset >= leaderEnd {
 		f.caughtUp = read.Received
 	} else if read.Offset >= f.leaderEnd && f.fetched.After(f.caughtUp) {
@@ -67,7 +71,7 @@ func (p *Partition) acknowledge(read *Read, epoch record.LeaderEpoch, leaderEnd 
 }
 
 func (p *Partition) keepsUp(f *follower, now time.Time) bool {
-	return f.end == p.log.LogEndOffset() || now.Sub(f.caughtUp) <= p.cluster.settings.Load().MaxLag
+	return f.sleepers != nil || f.end == p.log.LogEndOffset() || now.Sub(f.caughtUp) <= p.cluster.settings.Load().MaxLag
 }
 
 // eligible reports whether the controller would let a follower in: one that has started again since its fetch may have lost

@@ -202,7 +202,7 @@ func (p *Partition) DeleteRecords(offset record.Offset) (record.Offset, error) {
 		return record.NoOffset, err
 	}
 	if p.cluster != nil {
-		p.watch.changed() // followers hear of it at once
+		p.alertFollowers()
 	}
 	return log.LogStartOffset(), nil
 }

@@ -136,6 +136,34 @@ func TestDamageIsCutOnceTheReplicaCannotBeElected(t *testing.T) {
 	})
 }
 
+func TestWhatRousesASleepingPartition(t *testing.T) {
+	for name, event := range map[string]func(*world){
+		"a record":    func(w *world) { w.write(1, "b") },
+		"an election": func(w *world) { w.decide(change(2, 1, 2, 3)) },
+		"a shrink":    func(w *world) { w.decide(change(stored.NoLeaderChange, 1, 2)) },
+		"a log start": func(w *world) { _, err := w.at(1).DeleteRecords(1); must(w.t, err) },
+	} {
+		inWorld(t, func(t *testing.T, w *world) {
+			must(t, w.write(1, "a")(maxLag))
+			w.away[3].Store(true)
+			s, wait := new(Sleepers), NewWait(storage.LogEnd, 1)
+			if w.at(1).Doze(s, name, 3, 0, 0) || !w.at(1).Doze(s, name, 3, 1, 0) {
+				t.Fatal("it may sleep only when the follower knows the high watermark")
+			}
+			time.Sleep(2 * maxLag)
+			early := s.Roused(time.Now())
+			wait.WatchSleepers(s)
+			if event(w); len(early) > 0 || !finished(wait) || !slices.Equal(s.Roused(time.Now()), []any{name}) {
+				t.Errorf("%s does not rouse it, or something else has", name)
+			}
+			isr := len(w.state().ISR)
+			if w.pass(maxLag / 2); len(w.state().ISR) != isr {
+				t.Errorf("%s: the sleep counts as lag", name)
+			}
+		})
+	}
+}
+
 func TestReplicaLeavesAndComesBack(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		must(t, w.write(1, "a")(maxLag))

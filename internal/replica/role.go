@@ -59,6 +59,7 @@ func (p *Partition) assume(r *role, newTerm bool) {
 	p.lead.Lock()
 	defer p.lead.Unlock()
 	p.role.Store(r)
+	p.lead.rouseLocked()
 	if newTerm {
 		p.lead.followers, p.lead.settled = nil, r.start
 	}
