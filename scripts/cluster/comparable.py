@@ -10,6 +10,7 @@ MASKS = [
     (r"^\[?\d{4}-\d\d-\d\d[ T][\d:.,]+Z?\]?|^\d\d:\d\d:\d\d\.\d+", "TIME"),
     (r'(TopicId: |ClusterId: |"directoryId": ")[\w-]{22}', r"\1ID"),
     (r"(Epoch|HighWatermark|MaxFollowerLag\w*): \d+", r"\1: N"),
+    (r"--bootstrap-server \S+", "--bootstrap-server BROKER"),
 ]
 
 
