@@ -37,7 +37,7 @@ if [ $# -gt 1 ]; then
   [ -z "$failures" ]; exit
 fi
 
-export INTEROP_LANE=cluster-$1
+export INTEROP_LANE=cluster-$1 STEP_TIMEOUT=${STEP_TIMEOUT:-300}
 . "$here/interop/lib.sh"
 . "$here/cluster/lib.sh"
 . "$here/cluster/judge.sh"

@@ -31,7 +31,7 @@ sentences() { seq "$1" "$2" | awk '{ print "a" $1 % 13, "b" $1 % 7, "c" $1 % 50,
 # counted prints how many counts are committed.
 counted() { "$samsa" consume "$app-out" --bootstrap "$streams_addr" --to end --read-committed --format '%p %k %v\n' 2>>"$log" >"$streams/$app.out"; wc -l <"$streams/$app.out"; }
 # until_counted N waits until so many are.
-until_counted() { local i; for i in $(seq 120); do [ "$(counted)" -ge "$1" ] && return 0; sleep 0.5; done; return 1; }
+until_counted() { local i; for i in $(seq $((2 * step_timeout))); do [ "$(counted)" -ge "$1" ] && return 0; sleep 0.5; done; return 1; }
 
 # write FROM TO writes lines slowly.
 write() { sentences "$1" "$2" | while read -r line; do echo "$line"; sleep 0.005; done | "$samsa" produce "$app-in" --bootstrap "$streams_addr" --quiet >>"$log" 2>&1; }
