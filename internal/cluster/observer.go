@@ -19,6 +19,7 @@ import (
 	"github.com/samsalog/samsa/internal/sleep"
 	"github.com/samsalog/samsa/record"
 	"github.com/samsalog/samsa/storage"
+	"github.com/samsalog/samsa/vfs"
 )
 
 // Onlooker is the node id of an Observer that is no node: the quorum does not list it.
@@ -152,7 +153,7 @@ func (ob *Observer) follow() error {
 			ob.now.Trouble, pointed = nil, false
 		case ok && away.address != "" && !pointed:
 			address, pointed = away.address, true
-		case ok || errors.Is(err, storage.ErrShortage) || errors.Is(err, record.ErrCorruptBatch):
+		case ok || vfs.IsExhausted(err) || errors.Is(err, storage.ErrShortage) || errors.Is(err, record.ErrCorruptBatch):
 			ob.troubled(cmp.Or(away.error, err))
 			turn++
 			address, pointed = ob.o.Controllers[turn%len(ob.o.Controllers)], false

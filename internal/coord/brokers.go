@@ -2,6 +2,8 @@ package coord
 
 import (
 	"context"
+	"fmt"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 
@@ -21,10 +23,17 @@ type Brokers interface {
 // mostAtOnce bounds the goroutines of one Together.
 const mostAtOnce = 256
 
-// Together calls f for 0 to n-1, many at a time: for jobs that each wait for other brokers.
+// Together calls f for 0 to n-1, many at a time: for jobs that each wait for other brokers. A panic comes out in the
+// caller, who knows how to contain it.
 func Together(n int, f func(i int)) {
 	var next atomic.Int64
+	var bug atomic.Pointer[string]
 	work := func() {
+		defer func() {
+			if p := recover(); p != nil {
+				bug.Store(new(fmt.Sprintf("%v\n%s", p, debug.Stack())))
+			}
+		}()
 		for i := int(next.Add(1)); i <= n; i = int(next.Add(1)) {
 			f(i - 1)
 		}
@@ -34,5 +43,7 @@ func Together(n int, f func(i int)) {
 		others.Go(work)
 	}
 	work()
-	others.Wait()
+	if others.Wait(); bug.Load() != nil {
+		panic(*bug.Load())
+	}
 }
