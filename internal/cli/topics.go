@@ -56,6 +56,7 @@ func newTopicsCreateCommand(conn *connection) *cobra.Command {
 				if err != nil {
 					return fmt.Errorf("create topics: %w", err)
 				}
+				adm.awaitTopics(ctx, created)
 				return eachName(cmd, "topic", topics, func(topic string) (string, error) {
 					r := created[topic]
 					switch {
