@@ -34,7 +34,7 @@ part_split_static() { . "$here/cluster/split.sh"; split_and_roll static; }
 part_tools() { . "$here/cluster/tools.sh"; compare_tools; }
 
 # delegate SCRIPT PART: a part of another script, which prints its own counts.
-delegate() { if "$here/$1" "$2"; then ok "$*"; else bad "$*"; fi; }
+delegate() { if SAMSA=$samsa "$here/$1" "$2"; then ok "$*"; else bad "$*"; fi; }
 
 # on_mixed PART: a part of interop.sh.
 on_mixed() {
@@ -47,7 +47,7 @@ part_share() { on_mixed share; }
 
 part_streams() {
   add_settings group.streams.min.session.timeout.ms=6000 group.streams.session.timeout.ms=6000
-  export CLUSTER_DIR=$cluster SAMSA=$samsa STREAMS_KILL="'$here/cluster.sh' kill 2 && '$here/cluster.sh' start 2"
+  export CLUSTER_DIR=$cluster STREAMS_KILL="'$here/cluster.sh' kill 2 && '$here/cluster.sh' start 2"
   on_mixed streams
 }
 

@@ -25,10 +25,13 @@ lay_out_combined() {
 
 restart_as() { local n; for n in 1 2 3; do echo "restart $n cp $n/$1.properties $n/server.properties"; done; }
 
+# insist N COMMAND: after a change of the active controller, Kafka may answer NOT_LEADER_OR_FOLLOWER, and its tool gives up.
+insist() { echo "run $1 for try in 1 2 3 4 5 6 7 8; do $2 && exit; sleep 2; done; exit 1"; }
+
 # hand_over FROM TO: one voter more, then one less, so that there are never fewer than three.
 hand_over() {
-  echo "run $2 ./kafka-metadata-quorum --command-config $2/server.properties add-controller"
-  echo "run $1 ./kafka-metadata-quorum remove-controller --controller-id $1 --controller-directory-id=$(sed -n 's/^directory.id=//p' "$cluster/$1/data/meta.properties")"
+  insist "$2" "./kafka-metadata-quorum --command-config $2/server.properties add-controller"
+  insist "$1" "./kafka-metadata-quorum remove-controller --controller-id $1 --controller-directory-id=$(sed -n 's/^directory.id=//p' "$cluster/$1/data/meta.properties")"
 }
 
 split_plan() {

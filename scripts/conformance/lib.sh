@@ -1,7 +1,7 @@
 # What the suites of conformance.sh share: fetching sources, starting a broker, counting and judging.
 
 out=$root/build/conformance
-samsa=$root/bin/samsa
+samsa=${SAMSA:-$root/bin/samsa}
 status=0
 pids=()
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/samsa-conformance
