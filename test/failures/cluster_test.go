@@ -1,9 +1,11 @@
 package failures
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -110,5 +112,36 @@ func TestWhoIsNotLetIntoACluster(t *testing.T) {
 	must(t, err)
 	if err := <-first.Failed(); !errors.Is(err, kerr.StaleBrokerEpoch) {
 		t.Errorf("a broker whose id was taken: %v", err)
+	}
+}
+
+func TestADamagedReplicaOfAClusterIsCopiedAgain(t *testing.T) {
+	t.Parallel()
+	c := startStandIn(t)
+	var b *samsa.Broker
+	var disk *vfs.Mem
+	for id := range int32(3) {
+		var err error
+		disk = c.disk(id+1, clusterID)
+		b, err = c.join(disk)
+		must(t, err)
+	}
+	cl := quickClient(t, b)
+	rig.CreateTopic(t, cl, "t", 3)
+	for range 3 {
+		must(t, cl.ProduceSync(t.Context(), &kgo.Record{Topic: "t"}).FirstErr())
+	}
+	must(t, b.Shutdown(t.Context()))
+	f, err := disk.OpenFile("/d/t-0/00000000000000000000.log", os.O_RDWR, 0)
+	must(t, err)
+	defer f.Close()
+	size, err := f.Size()
+	must(t, cmp.Or(err, f.Truncate(size-5)))
+
+	_, err = c.join(disk)
+	must(t, err)
+	rig.Eventually(t, "all replicas are in sync", c.whole)
+	if got, err := f.Size(); got != size {
+		t.Errorf("in sync with %d of %d bytes: %v", got, size, err)
 	}
 }
