@@ -19,7 +19,7 @@
 //   - REP-5: after Undo every file is as it was, byte for byte.
 //   - REP-6: the changes of a Script, and repairs of a member of a cluster, are neither repeated nor taken back once a broker
 //     has run on the directory.
-//   - REP-7: a log that other nodes have too loses nothing but its tail, and a broker's copy of the metadata log is not changed.
+//   - REP-7: a log that other nodes have too gets no hole, and a broker's copy of the metadata log is not changed.
 //   - REP-8: a member that lacks records does not claim the broker epoch of an orderly stop.
 //
 // # Concurrency

@@ -178,7 +178,7 @@ func (o *Options) candidates(ctx context.Context) (first []movable, queues []que
 	return first, queues, nil
 }
 
-// keepers tells which partitions keep all their segments: those of compacted, internal and replicated topics, and those of which nobody
+// keepers tells which partitions keep all their segments: those of compacted and internal topics, and those of which nobody
 // knows whether they are compacted.
 func (o *Options) keepers() (func(record.TopicPartition) bool, error) {
 	cleaned, err := checkpoint.ReadOffsets(o.FS, filepath.Join(o.Dir, layout.CleanerOffsetsFile))
@@ -195,11 +195,7 @@ func (o *Options) keepers() (func(record.TopicPartition) bool, error) {
 			k = index(m)
 		}
 	}
-	member := o.member(k)
 	return func(tp record.TopicPartition) bool {
-		if member.shares(tp) { // as a leader it would make the others delete as much (REP-7)
-			return true
-		}
 		if _, ok := cleaned[tp]; ok || strings.HasPrefix(tp.Topic, "__") {
 			return true
 		}

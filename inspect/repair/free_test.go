@@ -33,7 +33,7 @@ func full(t *testing.T) *vfs.Mem {
 
 // room is a full disk with bytes to be made usable.
 func room(t *testing.T, mem *vfs.Mem, bytes int64) func(vfs.FS) Options {
-	m := unreplicated(t, mem)
+	m := cluster(t, mem)
 	m.Topics = append(m.Topics, Topic{Name: "compact", ID: record.UUID{5}, Compacted: true, Partitions: m.Topics[0].Partitions})
 	capacity := testdir.NewDisk(mem, "/data", 0).Used()
 	return func(fsys vfs.FS) Options {

@@ -92,11 +92,6 @@ func refusal(dir, what, means string) verify.Finding {
 	return verify.Finding{Severity: verify.Warning, Rule: "replicated", File: dir, Position: -1, Length: -1, FirstOffset: -1, LastOffset: -1, What: what, Means: means}
 }
 
-// unproven refuses to make a directory a replica for its name alone.
-func unproven(dir string) verify.Finding {
-	return refusal(dir, "it is not given the topic's id: its records may be of an earlier topic of that name", "The broker copies the partition again from the leader")
-}
-
 // leaves reports whether a log stays as it is for the sake of its other replicas, and says so (REP-7). Replicas compare only
 // their ends: a tail that is cut is fetched again, a hole stays for good.
 func (p *planner) leaves(s *verify.State) bool {

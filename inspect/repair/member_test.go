@@ -64,7 +64,7 @@ func TestMember(t *testing.T) {
 		"tail":                {path: "/data/made-0/" + name(400) + ".log", damage: tear, disclaimed: true},
 		"sealed tail":         {path: "/data/made-0/" + name(0) + ".log", damage: tear, refused: true, disclaimed: true},
 		"hole":                {path: "/data/made-0/" + name(400) + ".log", damage: func(b []byte) []byte { b[100] ^= 1; return b }, refused: true, disclaimed: true},
-		"topic id":            {path: "/data/made-0/partition.metadata", damage: otherID, refused: true, disclaimed: true},
+		"topic id":            {path: "/data/made-0/partition.metadata", damage: otherID, disclaimed: true},
 		"metadata":            {path: metadataSegment, damage: tear, refused: true},
 		"unreadable metadata": {path: metadataSegment, damage: flip, unreadable: true, refused: true},
 	} {
@@ -109,16 +109,6 @@ func TestMemberUndoesUntilItHasRun(t *testing.T) {
 	testdir.Put(t, fsys, metadataSegment, append(log, 0))
 	if _, err := Undo(t.Context(), fsys, r.Journal); !errors.Is(err, errServedSince) {
 		t.Errorf("after a run: %v", err)
-	}
-}
-
-func TestFreeKeepsReplicas(t *testing.T) {
-	fsys := full(t)
-	o := room(t, fsys, 1<<20)(fsys)
-	o.Metadata = replicated
-	plan, err := MakePlan(t.Context(), o)
-	if err != nil || len(plan.Actions) != 2 { // the deleted partition and the leftover
-		t.Errorf("%v, %v", plan, err)
 	}
 }
 

@@ -182,7 +182,7 @@ func TestStraysThatStay(t *testing.T) {
 // A stray without an id, as a broker makes it of a partition that has lost it, comes back by its name where nobody has taken it.
 func TestStrayWithoutID(t *testing.T) {
 	fsys := whole(t)
-	m := unreplicated(t, fsys)
+	m := cluster(t, fsys)
 	rename(t, fsys, "/data/made-0", aStray)
 	remove(t, fsys, aStray+"/partition.metadata")
 	runBoth(t, fsys, func(fs vfs.FS) Options {

@@ -36,10 +36,6 @@ func (p *planner) misplaced() error {
 		}
 		t := p.known.byName[place.Of.TopicPartition.Topic]
 		if place.Why == verify.AnotherID && p.known.belongs(t, n) && !p.rival(forecast, t.ID, n) {
-			if p.member.shares(place.Of.TopicPartition) {
-				p.tell(unproven(place.Path()))
-				continue
-			}
 			p.mended[place.Path()] = true
 			p.setID(place.Path(), t.ID, "as the metadata log says")
 		}

@@ -29,9 +29,6 @@ func (p *planner) stray(s *verify.State) {
 	target := filepath.Join(p.o.Dir, layout.FormatDir(tp, layout.Current, record.UUID{}))
 	current := p.state(target)
 	switch {
-	case !found && p.member.shares(tp):
-		p.tell(unproven(s.List.Dir))
-		return
 	case current == nil && exists(p.o.FS, target): // it cannot be read
 		return
 	case current != nil && (current.Batches > 0 || !found):

@@ -59,8 +59,8 @@ as TOPIC-remade1.
 segments of topics that are not compacted, are moved to --aside, a directory on
 another disk, until so much is free. The journal lies there too.
 
-On a member of a cluster, what would make a replica differ from the others is not
-done; the plan says how to have it copied again from its leader.
+On a member of a cluster, no hole is cut into a replica: the plan says how to have
+it copied again. What --free takes, the followers delete too once this broker leads.
 
 A broker must not be running on the directory: the lock is taken first. A repair
 that was interrupted is continued by the same command.`,
@@ -212,7 +212,7 @@ func showNothing(cmd *cobra.Command, plan *repair.Plan) {
 // showShort says that --free cannot make all the room.
 func showShort(cmd *cobra.Command, plan *repair.Plan) {
 	if plan != nil && plan.Short > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s less than asked for will be free: active segments, compacted, internal and replicated topics, what lies beyond the high watermark and topics that the metadata log does not know stay.\n", byteSize(plan.Short))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s less than asked for will be free: active segments, compacted and internal topics, what lies beyond the high watermark and topics that the metadata log does not know stay.\n", byteSize(plan.Short))
 	}
 }
 
