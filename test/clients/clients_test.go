@@ -153,6 +153,7 @@ func joinGroup(t *testing.T, addr, group, topic string, take func(*kgo.Record)) 
 	}
 	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()),
 		kgo.AutoCommitMarks(), kgo.BlockRebalanceOnPoll(), kgo.HeartbeatInterval(100*time.Millisecond),
+		kgo.FetchMaxWait(200*time.Millisecond), // a partition that is handed over waits for the end of the fetch
 		kgo.OnPartitionsAssigned(change(+1)), kgo.OnPartitionsRevoked(change(-1)), kgo.OnPartitionsLost(change(-1)))
 	if err != nil {
 		t.Fatal(err)

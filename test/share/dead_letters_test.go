@@ -42,7 +42,7 @@ func TestDeadLetters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, got := splitCases(string(text)), deadLettersOf(t, rig.StartBroker(t, shareProperties()).Addr())
+	want, got := splitCases(string(text)), deadLettersOf(t, "")
 	for _, c := range deadLetterCases() {
 		if c.here != "" {
 			want[c.name] = strings.ReplaceAll(c.here, "NAME", c.name) + "\n"
@@ -72,37 +72,70 @@ func splitCases(text string) map[string]string {
 	return cases
 }
 
-// deadLettersOf runs all cases and tells what came of each.
+// deadLetterRound are cases that need the same settings of the cluster.
+type deadLetterRound struct {
+	settings map[string]string
+	cases    []deadLetterCase
+}
+
+func deadLetterRounds() []deadLetterRound {
+	const create, prefix = "errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix"
+	return []deadLetterRound{
+		{nil, append(deadLetterCases(), deadLetterCase{name: "loaded", queue: enabled(), records: numbered(3, 0, 1), load: true})},
+		{map[string]string{create: "true"}, []deadLetterCase{
+			{name: "created", records: numbered(2, 1, 1), decide: reject, configs: true},
+			{name: "created-misnamed", queueName: "created-letters", records: numbered(1, 0, 1), decide: reject},
+		}},
+		{map[string]string{create: "true", prefix: ""}, []deadLetterCase{
+			{name: "any-name", queueName: "letters-of-any-name", records: numbered(1, 0, 1), decide: reject},
+			{name: "bad-name", queueName: "letters/of", records: numbered(1, 0, 1), decide: reject},
+			{name: "inner", queueName: "__letters", records: numbered(1, 0, 1), decide: reject},
+		}},
+	}
+}
+
+// run notes what came of each case. They run all at once, beyond -parallel: each waits a second for its client's heartbeat.
+func (r deadLetterRound) run(t *testing.T, addr string, note func(name, outcome string)) {
+	t.Helper()
+	admin := newDeadLetters(t, addr)
+	for name, value := range r.settings {
+		admin.broker(kadm.AlterConfig{Op: kadm.SetConfig, Name: name, Value: &value})
+		defer admin.broker(kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name})
+	}
+	var cases sync.WaitGroup
+	for _, c := range r.cases {
+		cases.Go(func() {
+			t.Run(c.name, func(t *testing.T) {
+				d := newDeadLetters(t, addr)
+				d.run(c)
+				note(c.name, d.out.String())
+			})
+		})
+	}
+	cases.Wait()
+}
+
+// deadLettersOf tells what came of each case: round by round on the broker at addr, or without one on a Samsa for each round.
 func deadLettersOf(t *testing.T, addr string) map[string]string {
 	t.Helper()
 	var mu sync.Mutex
 	all := map[string]string{}
-	together := func(cases ...deadLetterCase) {
-		t.Run("", func(t *testing.T) {
-			for _, c := range cases {
-				t.Run(c.name, func(t *testing.T) {
-					t.Parallel()
-					d := newDeadLetters(t, addr)
-					d.run(c)
-					mu.Lock()
-					defer mu.Unlock()
-					all[c.name] = d.out.String()
-				})
-			}
+	note := func(name, outcome string) {
+		mu.Lock()
+		defer mu.Unlock()
+		all[name] = outcome
+	}
+	var rounds sync.WaitGroup
+	for _, r := range deadLetterRounds() {
+		if addr != "" {
+			r.run(t, addr, note)
+			continue
+		}
+		rounds.Go(func() {
+			t.Run("", func(t *testing.T) { r.run(t, rig.StartBroker(t, shareProperties()).Addr(), note) })
 		})
 	}
-	together(append(deadLetterCases(), deadLetterCase{name: "loaded", queue: enabled(), records: numbered(3, 0, 1), load: true})...)
-	// Creation of topics is a setting of the cluster, and so is what their names must begin with.
-	create, prefix := "errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix"
-	d := newDeadLetters(t, addr)
-	d.broker(kadm.AlterConfig{Op: kadm.SetConfig, Name: create, Value: kadm.StringPtr("true")})
-	together(deadLetterCase{name: "created", records: numbered(2, 1, 1), decide: reject, configs: true},
-		deadLetterCase{name: "created-misnamed", queueName: "created-letters", records: numbered(1, 0, 1), decide: reject})
-	d.broker(kadm.AlterConfig{Op: kadm.SetConfig, Name: prefix, Value: kadm.StringPtr("")})
-	together(deadLetterCase{name: "any-name", queueName: "letters-of-any-name", records: numbered(1, 0, 1), decide: reject},
-		deadLetterCase{name: "bad-name", queueName: "letters/of", records: numbered(1, 0, 1), decide: reject},
-		deadLetterCase{name: "inner", queueName: "__letters", records: numbered(1, 0, 1), decide: reject})
-	d.broker(kadm.AlterConfig{Op: kadm.DeleteConfig, Name: create}, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: prefix})
+	rounds.Wait()
 	return all
 }
 
