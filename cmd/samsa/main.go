@@ -20,5 +20,5 @@ func main() {
 		signal.Stop(signals)
 		stop(cli.Stopped{Signal: s})
 	}()
-	os.Exit(cli.Main(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(cli.Main(ctx, cli.Arguments(os.Args), os.Stdin, os.Stdout, os.Stderr))
 }

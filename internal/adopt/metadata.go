@@ -183,34 +183,8 @@ func (m *Metadata) configs() {
 	}
 }
 
-// releases are the newest level of metadata.version by release of Apache Kafka.
-func releases() []struct {
-	level   int16
-	release string
-} {
-	return []struct {
-		level   int16
-		release string
-	}{
-		{7, "3.3"}, {8, "3.4"}, {11, "3.5"}, {14, "3.6"}, {19, "3.7"}, {20, "3.8"}, {21, "3.9"}, {25, "4.0"}, {27, "4.1"}, {29, "4.2"}, {30, "4.3"}, {33, "4.4"},
-	}
-}
-
-// releaseOf is the first release that knows a level; "" for levels of other times.
-func releaseOf(level int16) string {
-	for _, r := range releases() {
-		if level <= r.level {
-			if level < metadata.MinMetadataVersion {
-				return ""
-			}
-			return r.release
-		}
-	}
-	return ""
-}
-
 func nameOfLevel(level int16) string {
-	switch release := releaseOf(level); {
+	switch release := metadata.ReleaseOf(level); {
 	case level == 0:
 		return ""
 	case release == "":
@@ -247,7 +221,7 @@ func (l *looker) writerOf(m *Metadata, say func(string, ...any)) {
 	features := func(f []metadata.FeatureRange) {
 		for _, x := range f {
 			if x.Name == metadata.MetadataVersionFeature {
-				w.Version = releaseOf(x.Max)
+				w.Version = metadata.ReleaseOf(x.Max)
 				say("the last broker that registered supports metadata.version up to %s", nameOfLevel(x.Max))
 			}
 		}

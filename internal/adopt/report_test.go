@@ -417,12 +417,3 @@ func TestOddDirectories(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 }
-
-// The names of metadata.version's levels reach from the oldest to the newest that is known.
-func TestReleases(t *testing.T) {
-	last := releases()[len(releases())-1]
-	if last.level != metadata.MaxMetadataVersion || releaseOf(metadata.MinMetadataVersion) != "3.3" || releaseOf(metadata.MinMetadataVersion-1) != "" ||
-		releaseOf(metadata.MaxMetadataVersion+1) != "" || releaseOf(22) != "4.0" {
-		t.Error("the table has gaps")
-	}
-}

@@ -22,6 +22,25 @@ func edges() []edge {
 		{"internal/cli", "internal/acl", "samsa acls"},
 		{"internal/keys", "internal/textfile", "PEM as people save it"},
 
+		// Kafka's own commands.
+		{"internal/cli", "internal/ask", "offsets, ACLs and refusals"},
+		{"internal/cli", "internal/kafkatools", "samsa kafka"},
+		{"internal/ask", "internal/acl", "what an ACL is"},
+		{"internal/kafkatools", "internal/ask", "offsets, ACLs and refusals"},
+		{"internal/kafkatools", "internal/acl", "kafka-acls"},
+		{"internal/kafkatools", "internal/config", "kafka-storage reads server.properties"},
+		{"internal/kafkatools", "internal/layout", "names on disk"},
+		{"internal/kafkatools", "internal/login", "kafka-storage --add-scram"},
+		{"internal/kafkatools", "internal/metadata", "features and their levels"},
+		{"internal/kafkatools", "internal/millis", "timeouts"},
+		{"internal/kafkatools", "internal/node", "kafka-storage format"},
+		{"internal/kafkatools", "internal/spoken", "times, and misspelt flags"},
+		{"internal/kafkatools", "internal/stored", "kafka-storage --add-scram"},
+		{"internal/kafkatools", "internal/textfile", "lines and files that a person gives"},
+		{"internal/kafkatools", "record", "ids and partitions"},
+		{"internal/kafkatools", "storage/checkpoint", "kafka-storage info"},
+		{"internal/kafkatools", "vfs", "kafka-storage info"},
+
 		// Clusters.
 		{"internal/cli", "internal/sleep", "pauses between tries"},
 		{"internal/cluster", "internal/sleep", "pauses between tries"},
@@ -467,6 +486,8 @@ func modules() map[string]map[string]string {
 		"test/internal/rig":          {"github.com/twmb/franz-go/pkg/": "tests: clients", "go.uber.org/goleak": "tests: no goroutine is left"},
 		"internal/longtest":          {"pgregory.net/rapid": "how many random histories a model test runs"},
 		"internal/testarchive":       {"github.com/klauspost/compress/gzip": "archives of test data", "github.com/klauspost/compress/zstd": "archives of test data"},
+		"internal/ask":               {"github.com/twmb/franz-go/pkg/": "the client"},
+		"internal/kafkatools":        {"github.com/twmb/franz-go/pkg/": "the client and admin client"},
 		"internal/cli":               {"github.com/twmb/franz-go/pkg/": "the client and admin client", "github.com/spf13/": "the command line"},
 	}
 }

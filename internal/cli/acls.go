@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
+	"github.com/samsalog/samsa/internal/ask"
 )
 
 func newACLsCommand() *cobra.Command {
@@ -33,7 +34,7 @@ func newACLsListCommand(conn *connection) *cobra.Command {
 		Args:  atLeast(0, "a user"),
 		RunE: func(cmd *cobra.Command, users []string) error {
 			return conn.admin(cmd.Context(), func(ctx context.Context, adm *admin) error {
-				set, err := adm.acls(ctx)
+				set, err := ask.ACLs(ctx, adm.raw)
 				if err != nil {
 					return err
 				}
@@ -84,7 +85,7 @@ func newACLsAddCommand(conn *connection) *cobra.Command {
 				}
 			}
 			return conn.admin(cmd.Context(), func(ctx context.Context, adm *admin) error {
-				added, err := adm.addACLs(ctx, entries)
+				added, err := ask.AddACLs(ctx, adm.raw, entries)
 				return errors.Join(err, f.tell(cmd, "added", added))
 			})
 		},
@@ -108,7 +109,7 @@ func newACLsRemoveCommand(conn *connection) *cobra.Command {
 				return err
 			}
 			return conn.admin(cmd.Context(), func(ctx context.Context, adm *admin) error {
-				removed, err := adm.removeACLs(ctx, filters)
+				removed, err := ask.RemoveACLs(ctx, adm.raw, filters)
 				if err == nil && len(removed) == 0 && !ifExists {
 					err = withHint(errors.New("there is no such ACL"), `"samsa acls list USER" shows those there are; mind --prefix, --deny and --host.`)
 				}

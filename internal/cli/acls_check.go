@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/samsalog/samsa/internal/acl"
+	"github.com/samsalog/samsa/internal/ask"
 	"github.com/samsalog/samsa/internal/config"
 )
 
@@ -42,7 +43,7 @@ only if --config names its settings. Without --host, only ACLs for every host do
 				return err
 			}
 			return conn.admin(cmd.Context(), func(ctx context.Context, adm *admin) error {
-				set, err := adm.acls(ctx)
+				set, err := ask.ACLs(ctx, adm.raw)
 				if err != nil {
 					return err
 				}
@@ -65,7 +66,7 @@ func spelledOut(asked []acl.Entry) (each []acl.Entry) {
 			each = append(each, e)
 			continue
 		}
-		for _, e.Operation = range operationsOn[e.Type] {
+		for _, e.Operation = range acl.OperationsOn(e.Type) {
 			each = append(each, e)
 		}
 	}

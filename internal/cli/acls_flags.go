@@ -104,7 +104,7 @@ func (f *aclFlags) entries(user string) (all []acl.Entry, err error) {
 		if f.deny {
 			e.Permission = acl.Deny
 		}
-		operations := slices.Concat(named, f.role(e.Type))
+		operations := slices.Concat(named, acl.Role(e.Type, f.producer, f.consumer))
 		if len(operations) == 0 {
 			return nil, usagef("say what is done to %s %s: --operation, --producer or --consumer", e.Type, e.Name)
 		}
@@ -120,18 +120,6 @@ func (f *aclFlags) entries(user string) (all []acl.Entry, err error) {
 	return all, nil
 }
 
-// role is what --producer and --consumer stand for, as in kafka-acls.
-func (f *aclFlags) role(kind acl.ResourceType) (operations []acl.Operation) {
-	type byType = map[acl.ResourceType][]acl.Operation
-	if f.producer {
-		operations = byType{acl.Topic: {acl.Write, acl.Create, acl.Describe}, acl.TransactionalID: {acl.Write, acl.Describe}}[kind]
-	}
-	if f.consumer {
-		operations = append(operations, byType{acl.Topic: {acl.Read, acl.Describe}, acl.Group: {acl.Read}}[kind]...)
-	}
-	return operations
-}
-
 func operationNames() (names []string) {
 	for op := acl.All; op <= acl.TwoPhaseCommit; op++ {
 		names = append(names, strings.ReplaceAll(strings.ToLower(acl.OperationName(op)), "_", "-"))
@@ -139,27 +127,15 @@ func operationNames() (names []string) {
 	return names
 }
 
-// parseOperations takes alter-configs, ALTER_CONFIGS and AlterConfigs alike.
 func parseOperations(names []string) (operations []acl.Operation, err error) {
-	bare := strings.NewReplacer("-", "", "_", "", " ", "").Replace
 	for _, name := range names {
-		at := slices.IndexFunc(operationNames(), func(known string) bool { return strings.EqualFold(bare(known), bare(name)) })
-		if at < 0 {
+		op, ok := acl.ParseOperation(name)
+		if !ok {
 			return nil, usagef("%q is no operation%s", name, cmp.Or(didYouMean(name, operationNames()), "; there are "+strings.Join(operationNames(), ", ")))
 		}
-		operations = append(operations, acl.All+acl.Operation(at))
+		operations = append(operations, op)
 	}
 	return operations, nil
-}
-
-// operationsOn are those that a broker asks about, by type of resource.
-var operationsOn = [...][]acl.Operation{
-	acl.Topic:           {acl.Read, acl.Write, acl.Create, acl.Delete, acl.Alter, acl.Describe, acl.DescribeConfigs, acl.AlterConfigs},
-	acl.Group:           {acl.Read, acl.Delete, acl.Describe, acl.DescribeConfigs, acl.AlterConfigs},
-	acl.Cluster:         {acl.Create, acl.Delete, acl.Alter, acl.Describe, acl.ClusterAction, acl.DescribeConfigs, acl.AlterConfigs, acl.IdempotentWrite},
-	acl.TransactionalID: {acl.Write, acl.Describe, acl.TwoPhaseCommit},
-	acl.DelegationToken: {acl.Describe},
-	acl.User:            {acl.CreateTokens, acl.DescribeTokens},
 }
 
 // checkUseful refuses ACLs that a broker would store and never apply, which for a denial is dangerous.
@@ -177,7 +153,7 @@ func checkUseful(e acl.Entry) error {
 	case e.Principal != acl.Everybody && strings.HasSuffix(e.Principal, "*"),
 		e.Principal != acl.Everybody && strings.ContainsAny(e.Principal, "*,;") && !strings.Contains(e.Principal, "="): // a certificate's subject may have them
 		return usagef("%q is taken as one name, not as a pattern or a list: name one user, or * for all", e.Principal)
-	case e.Operation != acl.All && !slices.Contains(operationsOn[e.Type], e.Operation):
+	case !acl.IsAsked(e.Operation, e.Type):
 		return usagef("%s is no operation on a %s", acl.OperationName(e.Operation), e.Type)
 	}
 	return nil

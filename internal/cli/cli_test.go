@@ -18,6 +18,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	runAsTool()
 	longtest.SideBySide()
 	goleak.VerifyTestMain(m)
 }

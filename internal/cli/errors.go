@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/samsalog/samsa/internal/ask"
 	"github.com/samsalog/samsa/internal/config"
 )
 
@@ -117,30 +118,10 @@ func isNetwork(err error) bool {
 	return errors.As(err, &network) || errors.Is(err, io.EOF)
 }
 
-// codedError is an error code with the broker's own words, which say more than the code's text.
-type codedError struct {
-	code    error
-	message string
-}
-
-func (e *codedError) Error() string {
-	var code *kerr.Error
-	if errors.As(e.code, &code) {
-		return e.message + " (" + code.Message + ")"
-	}
-	return e.message + " (" + e.code.Error() + ")"
-}
-
-func (e *codedError) Unwrap() error { return e.code }
-
 // codeError joins an error code with the message that came with it, if one did.
 func codeError(err error, message string) error {
 	if _, name, unknown := strings.Cut(message, "config name: "); unknown {
 		message += didYouMean(name, settingNames(config.TopicKeys()))
 	}
-	var code *kerr.Error
-	if err == nil || message == "" || errors.As(err, &code) && message == code.Description {
-		return err
-	}
-	return &codedError{code: err, message: message}
+	return ask.Refused(err, message)
 }

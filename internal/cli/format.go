@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/samsalog/samsa/internal/metadata"
 	"github.com/samsalog/samsa/internal/node"
 )
 
@@ -45,7 +46,7 @@ func (o *serveOptions) format(cmd *cobra.Command, clusterID string) error {
 	}
 	logger := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 	warn(logger, warnings)
-	formatted, err := node.Format(node.Options{Dirs: c.Dirs, Properties: c.Properties, Logger: logger}, clusterID)
+	formatted, err := node.Format(node.Options{Dirs: c.Dirs, Properties: c.Properties, Logger: logger}, metadata.FormatOptions{ClusterID: clusterID})
 	if err != nil {
 		return err
 	}

@@ -10,25 +10,27 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/samsalog/samsa/internal/ask"
 )
 
 // noTopic is the error of a topic that does not exist, with the one that may have been meant. Not being able to list them is no
 // error of its own.
 func (a *admin) noTopic(ctx context.Context, topic string) error {
 	there, _ := a.ListTopicsWithInternal(ctx)
-	return &codedError{kerr.UnknownTopicOrPartition, fmt.Sprintf("there is no topic %s%s", topic, didYouMean(topic, there.Names()))}
+	return ask.Refused(kerr.UnknownTopicOrPartition, fmt.Sprintf("there is no topic %s%s", topic, didYouMean(topic, there.Names())))
 }
 
 // noGroup is the same of a group.
 func (a *admin) noGroup(ctx context.Context, group string) error {
 	// Lists leave out what the user may not see. Any broker tells that; asking for the coordinator would create its topic.
-	ask := kmsg.DescribeGroupsRequest{Groups: []string{group}}
-	if resp, err := ask.RequestWith(ctx, a.raw.SeedBrokers()[0]); err == nil && len(resp.Groups) == 1 &&
+	req := kmsg.DescribeGroupsRequest{Groups: []string{group}}
+	if resp, err := req.RequestWith(ctx, a.raw.SeedBrokers()[0]); err == nil && len(resp.Groups) == 1 &&
 		resp.Groups[0].ErrorCode == kerr.GroupAuthorizationFailed.Code {
 		return kerr.GroupAuthorizationFailed
 	}
 	there, _ := a.ListGroups(ctx)
-	return &codedError{kerr.GroupIDNotFound, fmt.Sprintf("there is no group %s%s", group, didYouMean(group, there.Groups()))}
+	return ask.Refused(kerr.GroupIDNotFound, fmt.Sprintf("there is no group %s%s", group, didYouMean(group, there.Groups())))
 }
 
 // topicError says more of an error that the broker has given for a topic.

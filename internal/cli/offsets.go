@@ -8,7 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/samsalog/samsa/internal/ask"
 )
 
 // Timestamps with a meaning of their own in ListOffsets.
@@ -47,37 +48,11 @@ func (o partitionOffsets) reach(offset int64) bool {
 	return false
 }
 
-// listOffsets asks the leaders for the first offset at or after timestampMs, or for the special
-// timestamps. A partition that has no such record gets -1. Unlike kadm's calls it also lists internal
-// topics.
+// listOffsets is ask.Offsets, all or nothing.
 func listOffsets(ctx context.Context, cl *kgo.Client, topics kadm.TopicsSet, timestampMs int64, committed bool) (partitionOffsets, error) {
-	req := kmsg.NewPtrListOffsetsRequest()
-	if committed {
-		req.IsolationLevel = 1
-	}
-	for _, t := range topics.Sorted() {
-		rt := kmsg.NewListOffsetsRequestTopic()
-		rt.Topic = t.Topic
-		for _, p := range t.Partitions {
-			rp := kmsg.NewListOffsetsRequestTopicPartition()
-			rp.Partition, rp.Timestamp = p, timestampMs
-			rt.Partitions = append(rt.Partitions, rp)
-		}
-		req.Topics = append(req.Topics, rt)
-	}
-	listed := partitionOffsets{}
-	for _, shard := range cl.RequestSharded(ctx, req) {
-		if shard.Err != nil {
-			return nil, fmt.Errorf("list offsets: %w", shard.Err)
-		}
-		for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
-			for _, p := range t.Partitions {
-				if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
-					return nil, fmt.Errorf("list offsets of %s-%d: %w", t.Topic, p.Partition, err)
-				}
-				listed.set(t.Topic, p.Partition, p.Offset)
-			}
-		}
+	listed, err := ask.Offsets(ctx, cl, topics, timestampMs, committed)
+	if err != nil {
+		return nil, err
 	}
 	return listed, nil
 }

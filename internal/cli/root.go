@@ -48,7 +48,9 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		errors.As(err, &stopped)
 		return stopped.status()
 	}
-	fmt.Fprintln(stderr, "samsa: "+plainWords(err))
+	if !errors.Is(err, errSaid) {
+		fmt.Fprintln(stderr, "samsa: "+plainWords(err))
+	}
 	if hint := hintOf(err); hint != "" {
 		fmt.Fprintln(stderr, "  "+hint)
 	}
@@ -110,7 +112,7 @@ properties: --command-config FILE, or SAMSA_COMMAND_CONFIG.`,
 		return root
 	}
 	grouped("broker", newSecureCommand(), newFormatCommand())
-	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newReplicasCommand(), newClusterCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand())
+	grouped("online", newTopicsCommand(), newProduceCommand(), newConsumeCommand(), newGroupsCommand(), newReplicasCommand(), newClusterCommand(), newUsersCommand(), newACLsCommand(), newBenchCommand(), newKafkaCommand())
 	grouped("offline", newDumpCommand(), newVerifyCommand(), newExplainCommand(), newRepairCommand(), newScrubCommand(), newAdoptCommand())
 	root.AddCommand(newVersionCommand())
 	helpSaysWhatIsUnknown(root)

@@ -29,12 +29,31 @@ type scram struct {
 	tokenSecret string
 }
 
-func newScram(s setup) *scram {
-	m := &scram{1, sha256.New, s.Credentials, s.Settings.String("delegation.token.secret.key")}
-	if s.name == "SCRAM-SHA-512" {
-		m.id, m.hash = 2, sha512.New
+func scramNamed(name string) *scram {
+	if name == "SCRAM-SHA-512" {
+		return &scram{id: 2, hash: sha512.New}
 	}
+	return &scram{id: 1, hash: sha256.New}
+}
+
+func newScram(s setup) *scram {
+	m := scramNamed(s.name)
+	m.credentials, m.tokenSecret = s.Credentials, s.Settings.String("delegation.token.secret.key")
 	return m
+}
+
+// NewCredential is the record with which a user logs in by SCRAM-SHA-256 or SCRAM-SHA-512.
+func NewCredential(mechanism, user, password string, iterations int32) (*stored.UserScramCredentialRecord, error) {
+	const mostIterations = 16384
+	if mechanism != "SCRAM-SHA-256" && mechanism != "SCRAM-SHA-512" || user == "" || iterations < minIterations || iterations > mostIterations {
+		return nil, fmt.Errorf("a credential is of SCRAM-SHA-256 or SCRAM-SHA-512, has a name, and from %d to %d iterations", minIterations, mostIterations)
+	}
+	m := scramNamed(mechanism)
+	r, err := m.derive(password, []byte(rand.Text()), iterations)
+	if err == nil {
+		r.Name, r.Mechanism = user, m.id
+	}
+	return r, err
 }
 
 // scramLogin is an exchange between its two messages.

@@ -14,8 +14,8 @@ import (
 )
 
 // Format prepares the directories of a node for a cluster, and returns those that were not yet. It is safe to repeat, and adds
-// new directories to a node that has others.
-func Format(o Options, clusterID string) (formatted []string, err error) {
+// new directories to a node that has others. f has the cluster's id and what it begins with; the rest comes from o.
+func Format(o Options, f metadata.FormatOptions) (formatted []string, err error) {
 	n, warnings, err := newNode(o)
 	o.warn(warnings)
 	if err != nil {
@@ -30,14 +30,14 @@ func Format(o Options, clusterID string) (formatted []string, err error) {
 			formatted = append(formatted, dir)
 		case err != nil:
 			return nil, err
-		case meta.ClusterID != clusterID || meta.NodeID != n.nodeID():
-			return nil, fmt.Errorf("%s belongs to node %d of cluster %s, not to node %d of %s", dir, meta.NodeID, meta.ClusterID, n.nodeID(), clusterID)
+		case meta.ClusterID != f.ClusterID || meta.NodeID != n.nodeID():
+			return nil, fmt.Errorf("%s belongs to node %d of cluster %s, not to node %d of %s", dir, meta.NodeID, meta.ClusterID, n.nodeID(), f.ClusterID)
 		}
 	}
 	if len(formatted) == 0 {
 		return nil, nil
 	}
-	f := metadata.FormatOptions{Dirs: formatted, ClusterID: clusterID, NodeID: n.nodeID(), Controller: n.controllerAddress(), BrokerOnly: true}
+	f.Dirs, f.NodeID, f.Controller, f.BrokerOnly = formatted, n.nodeID(), n.controllerAddress(), true
 	if !n.isMember() && slices.Contains(formatted, n.metadataDir()) {
 		if len(formatted) < len(n.allDirs()) {
 			return nil, fmt.Errorf("%s: %w, and new metadata would not know the partitions in the others", n.metadataDir(), ErrNoMetadata)

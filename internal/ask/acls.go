@@ -1,29 +1,21 @@
-package cli
+package ask
 
 import (
 	"context"
 	"errors"
 	"fmt"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/samsalog/samsa/internal/acl"
 )
 
-// answered is the error of a code and a message as they stand in a response.
-func answered(code int16, message *string) error {
-	if message == nil {
-		return kerr.ErrorForCode(code)
-	}
-	return codeError(kerr.ErrorForCode(code), *message)
-}
-
-func (a *admin) acls(ctx context.Context) (set acl.Set, err error) {
+// ACLs are all that the cluster has.
+func ACLs(ctx context.Context, broker kmsg.Requestor) (set acl.Set, err error) {
 	req := kmsg.DescribeACLsRequest{ResourceType: acl.Any, ResourcePatternType: acl.Any, Operation: acl.Any, PermissionType: acl.Any}
-	resp, err := req.RequestWith(ctx, a.raw)
+	resp, err := req.RequestWith(ctx, broker)
 	if err == nil {
-		err = answered(resp.ErrorCode, resp.ErrorMessage)
+		err = Answered(resp.ErrorCode, resp.ErrorMessage)
 	}
 	if err != nil {
 		return set, fmt.Errorf("list ACLs: %w", err)
@@ -39,8 +31,8 @@ func (a *admin) acls(ctx context.Context) (set acl.Set, err error) {
 	return set, nil
 }
 
-// addACLs returns those that were added, and the error of the last that was not.
-func (a *admin) addACLs(ctx context.Context, entries []acl.Entry) (added []acl.Entry, failed error) {
+// AddACLs returns those that were added, and the error of the last that was not.
+func AddACLs(ctx context.Context, broker kmsg.Requestor, entries []acl.Entry) (added []acl.Entry, failed error) {
 	var req kmsg.CreateACLsRequest
 	for _, e := range entries {
 		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{
@@ -48,7 +40,7 @@ func (a *admin) addACLs(ctx context.Context, entries []acl.Entry) (added []acl.E
 			Principal: e.Principal, Host: e.Host, Operation: e.Operation, PermissionType: e.Permission,
 		})
 	}
-	resp, err := req.RequestWith(ctx, a.raw)
+	resp, err := req.RequestWith(ctx, broker)
 	if err == nil && len(resp.Results) != len(entries) {
 		err = errors.New("the answer does not fit the request")
 	}
@@ -56,7 +48,7 @@ func (a *admin) addACLs(ctx context.Context, entries []acl.Entry) (added []acl.E
 		return nil, fmt.Errorf("add ACLs: %w", err)
 	}
 	for i, r := range resp.Results {
-		if err := answered(r.ErrorCode, r.ErrorMessage); err != nil {
+		if err := Answered(r.ErrorCode, r.ErrorMessage); err != nil {
 			failed = fmt.Errorf("add ACLs: %w", err)
 		} else {
 			added = append(added, entries[i])
@@ -65,21 +57,22 @@ func (a *admin) addACLs(ctx context.Context, entries []acl.Entry) (added []acl.E
 	return added, failed
 }
 
-func (a *admin) removeACLs(ctx context.Context, filters []kmsg.DeleteACLsRequestFilter) (removed []acl.Entry, failed error) {
+// RemoveACLs returns those that were removed, and the error of the last that was not.
+func RemoveACLs(ctx context.Context, broker kmsg.Requestor, filters []kmsg.DeleteACLsRequestFilter) (removed []acl.Entry, failed error) {
 	fails := func(err error) bool {
 		if err != nil {
 			failed = fmt.Errorf("remove ACLs: %w", err)
 		}
 		return err != nil
 	}
-	resp, err := (&kmsg.DeleteACLsRequest{Filters: filters}).RequestWith(ctx, a.raw)
+	resp, err := (&kmsg.DeleteACLsRequest{Filters: filters}).RequestWith(ctx, broker)
 	if fails(err) {
 		return nil, failed
 	}
 	for _, r := range resp.Results {
-		fails(answered(r.ErrorCode, r.ErrorMessage))
+		fails(Answered(r.ErrorCode, r.ErrorMessage))
 		for _, x := range r.MatchingACLs {
-			if !fails(answered(x.ErrorCode, x.ErrorMessage)) {
+			if !fails(Answered(x.ErrorCode, x.ErrorMessage)) {
 				removed = append(removed, acl.Entry{
 					Type: x.ResourceType, Pattern: x.ResourcePatternType, Name: x.ResourceName,
 					Principal: x.Principal, Host: x.Host, Operation: x.Operation, Permission: x.PermissionType,
