@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/samsalog/samsa/samsatest"
 )
 
 // asSamsa makes this test binary the command itself.
@@ -133,5 +135,34 @@ func TestPipeEndsOtherCommands(t *testing.T) {
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGPIPE {
 		t.Fatalf("ended with %v", err)
+	}
+}
+
+// TestALinkIsATool: it is also stopped as timeout(1) does it, and must still have its last word.
+func TestALinkIsATool(t *testing.T) {
+	addr := samsatest.Start(t).Addr()
+	tool := func(name string, args ...string) *exec.Cmd {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], append(args, "--bootstrap-server", addr, "--topic", "t")...)
+		cmd.Args[0], cmd.Env, cmd.Stdin = "/opt/kafka/bin/"+name, append(os.Environ(), asSamsa+"=1"), strings.NewReader("one\n")
+		return cmd
+	}
+	if out, err := tool("kafka-console-producer").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	p := &process{t: t, cmd: tool("kafka-console-consumer.sh", "--from-beginning", "--group", "g")}
+	out, err := p.cmd.StdoutPipe()
+	if p.cmd.Stderr, p.lines = p.cmd.Stdout, bufio.NewReader(out); err == nil {
+		err = p.cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.waitFor("one")
+	p.signal(syscall.SIGTERM)
+	p.signal(syscall.SIGTERM)
+	p.waitFor("Processed a total of 1 messages")
+	_, _ = io.Copy(io.Discard, p.lines)
+	if err := p.cmd.Wait(); err == nil {
+		t.Error("it ended with status 0")
 	}
 }
