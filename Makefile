@@ -39,7 +39,7 @@ HUNT ?= 1h
 SEED ?= 1
 
 hunt: ## ask brokers for HUNT=1h what nobody should ask, from SEED=1 on; KAFKA=DIR: see whether Apache Kafka's jars there start on what is left
-	SAMSA_HUNT=$(HUNT) SAMSA_HUNT_SEED=$(SEED) SAMSA_HUNT_KAFKA=$(abspath $(KAFKA)) go test -count=1 -timeout 0 -v ./test/hunt
+	TMPDIR=$${TMPDIR:-/tmp} SAMSA_HUNT=$(HUNT) SAMSA_HUNT_SEED=$(SEED) SAMSA_HUNT_KAFKA=$(abspath $(KAFKA)) go test -count=1 -timeout 0 -v ./test/hunt
 
 FUZZ ?= 1h
 

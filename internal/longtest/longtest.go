@@ -30,8 +30,13 @@ func Pick[T any](short, long T) T {
 func Takes(name string, n uint32) bool { return On() || crc32.ChecksumIEEE([]byte(name))%n == 0 }
 
 // SideBySide lets more tests run at a time than a small machine has processors, unless -parallel says otherwise. It is for
-// the TestMain of tests that wait for clients or disks more than they compute.
-func SideBySide() { _ = flag.Set("test.parallel", "6") } // every test binary has the flag
+// the TestMain of tests that wait for clients or disks more than they compute. In the short form their files lie in memory.
+func SideBySide() {
+	_ = flag.Set("test.parallel", "6") // every test binary has the flag
+	if !On() {
+		spareTheDisk()
+	}
+}
 
 // given are the flags of the command line, before Check sets any.
 var given = sync.OnceValue(func() map[string]bool {
